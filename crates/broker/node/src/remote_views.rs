@@ -8,7 +8,7 @@ use prost::Message;
 use skep_broker_api::{BrokerError, NodeName};
 use skep_cluster::Cluster;
 use skep_protocol::PartitionId;
-use skep_view::{Others, ViewRequest, ViewResponse};
+use skep_view::{PeerViews, ViewRequest, ViewResponse};
 use tokio::time::Instant;
 
 use crate::rpc::{NodeRequest, encode};
@@ -29,7 +29,7 @@ pub(crate) fn remote_replicas(cluster: &Cluster, partition: PartitionId) -> Vec<
 pub(crate) struct RemoteViews(pub(crate) Weak<Cluster>);
 
 #[async_trait]
-impl Others for RemoteViews {
+impl PeerViews for RemoteViews {
     fn nodes(&self, partition: PartitionId) -> Vec<u32> {
         #[cfg(feature = "mutation")]
         if skep_engine::mutation::is("view does not fetch missing history") {

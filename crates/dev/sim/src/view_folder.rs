@@ -10,7 +10,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_view::{Keeping, Place, View, adopt_restored};
+use skep_view::{DatabaseLocation, View, ViewConfig, adopt_restored};
 use tempfile::TempDir;
 
 use crate::disk::SimDisk;
@@ -56,9 +56,9 @@ impl ViewFolder {
     /// The view for a new life. It sees the free space of the node's simulated disk.
     pub(crate) fn mount(&self, disk: SimDisk, retention: Duration) -> View {
         let folder = or_abort(write(&self.stored.take()));
-        let place = Place::Folder(folder.path().to_owned());
+        let place = DatabaseLocation::Folder(folder.path().to_owned());
         let free_bytes = Arc::new(move || disk.free_bytes());
-        let keeping = Keeping { free_bytes, ..Keeping::new(retention, &place) };
+        let keeping = ViewConfig { free_bytes, ..ViewConfig::new(retention, &place) };
         let view = View::keeping(place, keeping);
         self.mounted.replace(Some(Mounted { view: view.clone(), folder }));
         view

@@ -39,7 +39,7 @@ fn main() {
         std::process::exit(2);
     };
     let (folder, count) = (PathBuf::from(folder), count.parse().expect("a number"));
-    let view = View::new(skep_view::Place::Folder(folder.clone()));
+    let view = View::new(skep_view::DatabaseLocation::Folder(folder.clone()));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let making = std::sync::Arc::new(parking_lot::Mutex::new(Duration::ZERO));
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis();

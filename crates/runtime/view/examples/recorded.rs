@@ -33,7 +33,7 @@ fn main() {
     assert!(!folder.exists(), "{} is there already", folder.display());
     let entries = entries(std::fs::read(recorded).unwrap().into());
     let instances = entries.iter().map(|entry| ended(entry.batch.clone())).sum::<usize>() as f64;
-    let view = View::new(skep_view::Place::Folder(folder.clone()));
+    let view = View::new(skep_view::DatabaseLocation::Folder(folder.clone()));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let begun = cpu();
     runtime.block_on(view.read(Box::new(Recorded { entries, given: 0 })));

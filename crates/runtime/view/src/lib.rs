@@ -67,4 +67,3 @@ pub use view::completeness::{Completeness, MissingHistory};
 pub use view::config::{DatabaseLocation, FreeBytes, ViewConfig};
 pub use view::{SpaceDemand, View, peers::PeerViews};
 pub use write::steps::definitions::VariableHistory;
-pub use {DatabaseLocation as Place, PeerViews as Others, ViewConfig as Keeping};

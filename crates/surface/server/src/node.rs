@@ -17,7 +17,7 @@ use skep_gateway::{Address, DocumentSettings, Gateway};
 use skep_node::DataLocation;
 use skep_node::chaos::with_faults;
 use skep_node::{BrokerConfig, RunningNode};
-use skep_view::{Keeping, Place, RetentionTime, VIEW_FOLDER, View};
+use skep_view::{DatabaseLocation, RetentionTime, VIEW_FOLDER, View, ViewConfig};
 use tokio::task::JoinHandle;
 
 use crate::connectors::Embedded;
@@ -400,10 +400,10 @@ fn broker_config(
         readers.push(evidence_writer(folder, config.node_id)?);
     }
     let (data, place) = if config.in_memory {
-        (DataLocation::Memory, Place::Memory)
+        (DataLocation::Memory, DatabaseLocation::Memory)
     } else {
         let folder = config.data_dir.clone();
-        (DataLocation::Folder(folder.clone()), Place::Folder(folder.join(VIEW_FOLDER)))
+        (DataLocation::Folder(folder.clone()), DatabaseLocation::Folder(folder.join(VIEW_FOLDER)))
     };
     let (backup_dir, backups) = crate::backups::open(&config.backup)?;
     Ok(BrokerConfig {
@@ -424,7 +424,7 @@ fn broker_config(
         allows_purge: config.allows_purge,
         readers,
         view: config.has_view.then(|| {
-            let keeping = Keeping {
+            let keeping = ViewConfig {
                 time: match (config.virtual_time, config.is_history_set) {
                     (false, _) => RetentionTime::Wall(Arc::new(SystemClock)),
                     (true, true) => RetentionTime::Log,
@@ -434,7 +434,7 @@ fn broker_config(
                 audit_retention: config.audit_retention,
                 variable_history: config.variable_history.clone(),
                 forgets_when_full: config.history_when_full == WhenFull::Delete,
-                ..Keeping::new(config.history.clone(), &place)
+                ..ViewConfig::new(config.history.clone(), &place)
             };
             View::keeping(place, keeping)
         }),

@@ -343,7 +343,7 @@ mod tests {
     #[test]
     fn new_work_leaves_the_view_its_reserve() {
         let folder = tempfile::tempdir().unwrap();
-        let view = View::new(skep_view::Place::Folder(folder.path().to_owned()));
+        let view = View::new(skep_view::DatabaseLocation::Folder(folder.path().to_owned()));
         for (free, admits) in [
             (33, AdmissionLevel::Everything),
             (20, AdmissionLevel::Finishing),

@@ -11,7 +11,7 @@ use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::Key;
 use skep_storage::state::{DiskStore, DiskStoreOptions};
 use skep_storage::{StateStore, StateView, WriteBatch};
-use skep_view::{Place, VIEW_FOLDER, View, database_name};
+use skep_view::{DatabaseLocation, VIEW_FOLDER, View, database_name};
 
 use crate::support::*;
 
@@ -55,7 +55,7 @@ impl Cluster {
             journal_segment_bytes: 1024 * 1024,
             checkpoint_log_bytes: 1,
             state_check_interval,
-            view: Some(View::new(Place::Folder(self.data(id).join(VIEW_FOLDER)))),
+            view: Some(View::new(DatabaseLocation::Folder(self.data(id).join(VIEW_FOLDER)))),
             ..config(id, &self.peers, u32::try_from(self.peers.len()).unwrap())
         };
         RunningNode::start(config, Environment::system()).await.unwrap()

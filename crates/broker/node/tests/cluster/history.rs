@@ -12,7 +12,7 @@ use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::Key;
 use skep_search::{Order, Search};
 use skep_view::{
-    Place, SearchQuery, VIEW_FOLDER, Values, View, ViewQuery, ViewRequest, database_name,
+    DatabaseLocation, SearchQuery, VIEW_FOLDER, Values, View, ViewQuery, ViewRequest, database_name,
 };
 
 use crate::noting::Noting;
@@ -58,7 +58,11 @@ impl Cluster {
 
     async fn start_broker(&self, id: u32, in_memory: bool) -> Broker {
         let data = self.data(id);
-        let place = if in_memory { Place::Memory } else { Place::Folder(data.join(VIEW_FOLDER)) };
+        let place = if in_memory {
+            DatabaseLocation::Memory
+        } else {
+            DatabaseLocation::Folder(data.join(VIEW_FOLDER))
+        };
         let (view, reader) = (View::new(place), Noting::on(RunsOn::Replicas));
         let config = BrokerConfig {
             data: DataLocation::Folder(data),

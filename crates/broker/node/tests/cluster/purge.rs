@@ -11,7 +11,7 @@ use skep_data_folder::DataLocation;
 use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::Key;
 use skep_search::{Order, Search};
-use skep_view::{Place, SearchQuery, VIEW_FOLDER, Values, View, ViewQuery, ViewRequest};
+use skep_view::{DatabaseLocation, SearchQuery, VIEW_FOLDER, Values, View, ViewQuery, ViewRequest};
 
 use crate::support::*;
 
@@ -39,7 +39,7 @@ impl Cluster {
 
     async fn start_broker(&mut self, id: u32, allows_purge: bool) {
         let data = self.folder.path().join(id.to_string());
-        let view = View::new(Place::Folder(data.join(VIEW_FOLDER)));
+        let view = View::new(DatabaseLocation::Folder(data.join(VIEW_FOLDER)));
         let config = BrokerConfig {
             data: DataLocation::Folder(data),
             journal_segment_bytes: 1024 * 1024,

@@ -13,7 +13,7 @@ use skep_data_folder::DataLocation;
 use skep_feed::{Feed, News, Reader, Reading, RunsOn};
 use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::{Key, Payload, codec};
-use skep_view::{Place, VIEW_FOLDER, View, database_name};
+use skep_view::{DatabaseLocation, VIEW_FOLDER, View, database_name};
 use tokio::sync::watch;
 
 use crate::noting::Noting;
@@ -105,7 +105,7 @@ impl Cluster {
             journal_segment_bytes: 1024 * 1024,
             checkpoint_log_bytes: 5_000,
             readers: vec![Arc::new(reader.clone()), Arc::new(self.exporter.clone())],
-            view: Some(View::new(Place::Folder(self.data(id).join(VIEW_FOLDER)))),
+            view: Some(View::new(DatabaseLocation::Folder(self.data(id).join(VIEW_FOLDER)))),
             ..config(id, &self.peers, u32::try_from(self.peers.len()).unwrap())
         };
         self.brokers.insert(id, RunningNode::start(config, Environment::system()).await.unwrap());

@@ -15,7 +15,7 @@ use skep_protocol::{
     VariableDocumentIntent, VariableDocumentRecord,
 };
 use skep_search::{Order, Search};
-use skep_view::{Place, SearchQuery, VIEW_FOLDER, Values, View, ViewQuery, ViewRequest};
+use skep_view::{DatabaseLocation, SearchQuery, VIEW_FOLDER, Values, View, ViewQuery, ViewRequest};
 
 use crate::support::*;
 
@@ -57,7 +57,7 @@ pub(crate) async fn found(broker: &RunningNode, entity: &str) -> Vec<Value> {
 }
 
 fn with_view(config: BrokerConfig) -> BrokerConfig {
-    BrokerConfig { view: Some(View::new(Place::Memory)), ..config }
+    BrokerConfig { view: Some(View::new(DatabaseLocation::Memory)), ..config }
 }
 
 async fn submit(broker: &RunningNode, key: Key, payload: Payload) {
@@ -144,7 +144,7 @@ async fn a_view_that_comes_later_has_what_the_first_one_had_of_what_goes_on() {
 }
 
 pub(crate) fn in_folder(folder: &Path, backups: &Path) -> BrokerConfig {
-    let view = View::new(Place::Folder(folder.join(VIEW_FOLDER)));
+    let view = View::new(DatabaseLocation::Folder(folder.join(VIEW_FOLDER)));
     BrokerConfig {
         data: DataLocation::Folder(folder.to_owned()),
         backup_dir: Some(backups.to_owned()),

@@ -32,7 +32,7 @@ pub(super) async fn totals(work: &Work, position: u64) -> [i64; 4] {
 #[tokio::test(start_paused = true)]
 async fn a_restart_and_a_rebuild_count_nothing_twice() {
     let (log, folder) = (Log::new(), tempfile::tempdir().unwrap());
-    let start = async || Work::on(Place::Folder(folder.path().to_owned()), &log).await;
+    let start = async || Work::on(DatabaseLocation::Folder(folder.path().to_owned()), &log).await;
     log.commit(10, [deployed(), begun(100, 0), begun(200, 0), begun(300, 0)].concat());
     let position = log.commit(17, completed(100));
     for _ in 0..2 {
@@ -55,7 +55,7 @@ async fn a_restart_and_a_rebuild_count_nothing_twice() {
 #[tokio::test(start_paused = true)]
 async fn expired_instances_leave_the_analytics() {
     let log = Log::new();
-    let work = Work::on(Place::Memory, &log).await;
+    let work = Work::on(DatabaseLocation::Memory, &log).await;
     log.commit(10, [deployed(), begun(100, 0), begun(200, 0)].concat());
     let position = log.commit(15, completed(100));
     assert_eq!(totals(&work, position).await, [2, 1, 2, 5]);

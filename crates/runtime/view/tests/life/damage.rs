@@ -14,7 +14,7 @@ fn keys() -> Vec<u64> {
 /// A view that has only ended instances, and its log, which has them no more.
 async fn only_copy(folder: &Path) -> (Work, u64) {
     let log = Log::new();
-    let work = Work::on(Place::Folder(folder.to_owned()), &log).await;
+    let work = Work::on(DatabaseLocation::Folder(folder.to_owned()), &log).await;
     log.commit(0, keys().into_iter().flat_map(|key| begun(key, 0)).collect());
     let position = log.commit(1, keys().into_iter().flat_map(completed).collect());
     assert_eq!(work.keys("process-instances", position).await, keys());
@@ -46,7 +46,7 @@ async fn damaged(
     damage(&mut bytes, &last_leaf);
     drop(connection);
     std::fs::write(&path, &bytes).unwrap();
-    (Work::on(Place::Folder(folder.to_owned()), &log).await, position, bytes)
+    (Work::on(DatabaseLocation::Folder(folder.to_owned()), &log).await, position, bytes)
 }
 
 #[tokio::test(start_paused = true)]
@@ -102,7 +102,7 @@ async fn another_sqlite_may_checkpoint_the_log_that_a_crash_has_left() {
         shell.query_row("SELECT count(*) FROM process_instance", [], |it| it.get(0)).unwrap();
     assert_eq!(count, ENDED);
     drop(shell);
-    let work = Work::on(Place::Folder(crashed.path().to_owned()), &log).await;
+    let work = Work::on(DatabaseLocation::Folder(crashed.path().to_owned()), &log).await;
     assert_eq!(work.keys("process-instances", position).await, keys());
     assert!(!work.ask("process-instances", position).await.is_incomplete);
     work.end().await;

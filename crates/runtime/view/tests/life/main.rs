@@ -14,11 +14,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use skep_feed::{Place as LogPlace, Reader};
+use skep_feed::{DatabaseLocation as LogPlace, Reader};
 use skep_protocol::*;
 use skep_search::{Order, Search};
 use skep_view::{
-    Keeping, Place, ProblemKind, SearchQuery, Values, View, ViewQuery, ViewRequest, ViewResponse,
+    DatabaseLocation, ProblemKind, SearchQuery, Values, View, ViewConfig, ViewQuery, ViewRequest,
+    ViewResponse,
 };
 
 use log::Log;
@@ -44,7 +45,7 @@ impl Work {
         Self { view, log: log.clone(), reading }
     }
 
-    async fn on(place: Place, log: &Log) -> Self {
+    async fn on(place: DatabaseLocation, log: &Log) -> Self {
         Self::begin(View::new(place), log).await
     }
 
@@ -144,7 +145,7 @@ async fn assert_only(work: &Work, instances: &[u64]) {
 #[tokio::test(start_paused = true)]
 async fn what_ended_is_forgotten_after_its_time_and_what_runs_never() {
     let log = Log::new();
-    let work = Work::on(Place::Memory, &log).await;
+    let work = Work::on(DatabaseLocation::Memory, &log).await;
     log.commit(0, [begun(100, 0), begun(200, 100), begun(300, 0), begun(400, 0)].concat());
     log.commit(DAY_MS, completed(200));
     log.commit(2 * DAY_MS, [completed(100), completed(300)].concat());
@@ -161,7 +162,7 @@ async fn what_ended_is_forgotten_after_its_time_and_what_runs_never() {
 #[tokio::test(start_paused = true)]
 async fn deleting_an_instance_keeps_those_it_called_until_they_expire() {
     let log = Log::new();
-    let work = Work::on(Place::Memory, &log).await;
+    let work = Work::on(DatabaseLocation::Memory, &log).await;
     log.commit(0, [begun(100, 0), begun(200, 100), begun(300, 0)].concat());
     let executed = |key, error_message: &str| {
         let value = BatchOperationRecord {
@@ -186,7 +187,7 @@ async fn deleting_an_instance_keeps_those_it_called_until_they_expire() {
 async fn a_gap_leaves_what_ended_before_and_what_the_state_has() {
     let log = Log::new();
     let folder = tempfile::tempdir().unwrap();
-    let work = Work::on(Place::Folder(folder.path().to_owned()), &log).await;
+    let work = Work::on(DatabaseLocation::Folder(folder.path().to_owned()), &log).await;
     log.commit(0, [begun(100, 0), begun(200, 0), begun(300, 0)].concat());
     let position = log.commit(1, completed(100));
     assert_eq!(work.keys("process-instances", position).await, [100, 200, 300]);
@@ -196,7 +197,7 @@ async fn a_gap_leaves_what_ended_before_and_what_the_state_has() {
     log.commit(2, [begun(400, 0), completed(200)].concat());
     log.purge(2, [begun(300, 0), begun(400, 0)].concat());
     let position = log.commit(3, begun(500, 0));
-    let work = Work::on(Place::Folder(folder.path().to_owned()), &log).await;
+    let work = Work::on(DatabaseLocation::Folder(folder.path().to_owned()), &log).await;
     assert_eq!(work.keys("process-instances", position).await, [100, 300, 400, 500]);
     assert_only(&work, &[100, 300, 400, 500]).await;
     work.end().await;
@@ -205,7 +206,7 @@ async fn a_gap_leaves_what_ended_before_and_what_the_state_has() {
 /// A view on disk that knows an instance, and its log, of which nothing is left.
 async fn known(folder: &Path) -> (Log, u64) {
     let log = Log::new();
-    let work = Work::on(Place::Folder(folder.to_owned()), &log).await;
+    let work = Work::on(DatabaseLocation::Folder(folder.to_owned()), &log).await;
     let position = log.commit(0, begun(100, 0));
     assert_eq!(work.keys("process-instances", position).await, [100]);
     work.end().await;
@@ -222,7 +223,7 @@ async fn a_database_of_a_newer_version_is_left_alone() {
     newer.pragma_update(None, "user_version", 99).unwrap();
     drop(newer);
     let before = std::fs::read(&path).unwrap();
-    let work = Work::on(Place::Folder(folder.path().to_owned()), &log).await;
+    let work = Work::on(DatabaseLocation::Folder(folder.path().to_owned()), &log).await;
     let problem = loop {
         let answer = work.ask("process-instances", position).await;
         let problem = answer.problem.unwrap();
@@ -238,12 +239,13 @@ async fn a_database_of_a_newer_version_is_left_alone() {
 
 /// A view, and the free bytes of its disk.
 fn on_disk_with(folder: &Path, forgets_when_full: bool, free: u64) -> (View, Arc<AtomicU64>) {
-    let (place, free) = (Place::Folder(folder.to_owned()), Arc::new(AtomicU64::new(free)));
+    let (place, free) =
+        (DatabaseLocation::Folder(folder.to_owned()), Arc::new(AtomicU64::new(free)));
     let asked = free.clone();
-    let keeping = Keeping {
+    let keeping = ViewConfig {
         forgets_when_full,
         free_bytes: Arc::new(move || asked.load(Ordering::Relaxed)),
-        ..Keeping::new(skep_view::History::default(), &place)
+        ..ViewConfig::new(skep_view::History::default(), &place)
     };
     (View::keeping(place, keeping), free)
 }
@@ -277,7 +279,7 @@ async fn a_record_from_the_future_does_not_expire_later_history() {
     log.commit(90 * DAY_MS, begun(100, 0));
     let position = log.commit(0, [begun(200, 0), completed(200)].concat());
     for _start in 0..2 {
-        let work = Work::on(Place::Folder(folder.path().to_owned()), &log).await;
+        let work = Work::on(DatabaseLocation::Folder(folder.path().to_owned()), &log).await;
         tokio::time::sleep(Duration::from_secs(10)).await;
         assert_eq!(work.keys("process-instances", position).await, [100, 200]);
         work.end().await;
@@ -289,10 +291,10 @@ async fn a_database_as_of_a_checkpoint_continues_in_the_middle_of_its_entry() {
     let (log, folder) = (Log::new(), tempfile::tempdir().unwrap());
     let checkpoint = Payload::Checkpoint(CheckpointIntent::Created, CheckpointRecord::default());
     let position = log.commit(0, [begun(100, 0), vec![(0, checkpoint)], begun(200, 0)].concat());
-    let work = Work::on(Place::Memory, &log).await;
+    let work = Work::on(DatabaseLocation::Memory, &log).await;
     let snapshot = work.view.snapshot(1, 0, 6, PATIENCE).await.unwrap();
     let pieces: Vec<_> = snapshot.pieces().map(Result::unwrap).collect();
     std::fs::write(folder.path().join("partition-1.sqlite"), pieces.concat()).unwrap();
-    let work = Work::on(Place::Folder(folder.path().to_owned()), &log).await;
+    let work = Work::on(DatabaseLocation::Folder(folder.path().to_owned()), &log).await;
     assert_eq!(work.keys("process-instances", position).await, [100, 200]);
 }

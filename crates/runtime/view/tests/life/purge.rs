@@ -1,7 +1,7 @@
 //! A purge of the cluster empties the view, whether the view reads its event or misses it.
 
 use skep_protocol::{Key, Payload, PurgeIntent, PurgeRecord};
-use skep_view::Place;
+use skep_view::DatabaseLocation;
 
 use super::{Log, Work, assert_only, begun, completed};
 
@@ -12,7 +12,7 @@ fn purged() -> Vec<(Key, Payload)> {
 #[tokio::test(start_paused = true)]
 async fn a_purge_deletes_what_is_written_and_what_is_about_to_be() {
     let log = Log::new();
-    let work = Work::on(Place::Memory, &log).await;
+    let work = Work::on(DatabaseLocation::Memory, &log).await;
     let position = log.commit(0, [begun(100, 0), begun(200, 0), completed(100)].concat());
     assert_eq!(work.keys("process-instances", position).await, [100, 200]);
     let position = log.commit(1, [begun(300, 0), purged(), begun(400, 0)].concat());
@@ -24,7 +24,7 @@ async fn a_purge_deletes_what_is_written_and_what_is_about_to_be() {
 #[tokio::test(start_paused = true)]
 async fn a_purge_in_a_gap_deletes_ended_instances_and_a_later_gap_does_not() {
     let (log, folder) = (Log::new(), tempfile::tempdir().unwrap());
-    let start = || Work::on(Place::Folder(folder.path().to_owned()), &log);
+    let start = || Work::on(DatabaseLocation::Folder(folder.path().to_owned()), &log);
     let work = start().await;
     let position = log.commit(0, [begun(100, 0), completed(100)].concat());
     assert_eq!(work.keys("process-instances", position).await, [100]);

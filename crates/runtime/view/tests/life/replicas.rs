@@ -3,7 +3,7 @@
 use std::sync::atomic::AtomicBool;
 
 use async_trait::async_trait;
-use skep_view::Others;
+use skep_view::PeerViews;
 
 use super::*;
 
@@ -15,7 +15,7 @@ struct Peer {
 }
 
 #[async_trait]
-impl Others for Peer {
+impl PeerViews for Peer {
     fn nodes(&self, _: PartitionId) -> Vec<u32> {
         vec![1]
     }
@@ -67,9 +67,9 @@ async fn a_gap_is_reported_and_repaired_when_a_replica_is_back() {
         let folder = tempfile::tempdir().unwrap();
         let place = |at: usize| {
             if in_memory[at] {
-                Place::Memory
+                DatabaseLocation::Memory
             } else {
-                Place::Folder(folder.path().join(at.to_string()))
+                DatabaseLocation::Folder(folder.path().join(at.to_string()))
             }
         };
         let (whole, position) = log();
@@ -95,8 +95,8 @@ async fn a_replica_that_fetches_the_history_has_the_same_analytics() {
         log.commit(13, completed(100));
     }
     logs[1].purge(10, begun(200, 0));
-    let donor = Work::on(Place::Memory, &logs[0]).await;
-    let view = View::new(Place::Memory);
+    let donor = Work::on(DatabaseLocation::Memory, &logs[0]).await;
+    let view = View::new(DatabaseLocation::Memory);
     link(&view, &donor, true);
     let work = Work::begin(view, &logs[1]).await;
     let [position, _] = logs.map(|log| log.commit(30, completed(200)));
@@ -108,14 +108,14 @@ async fn a_replica_that_fetches_the_history_has_the_same_analytics() {
 #[tokio::test(start_paused = true)]
 async fn a_copy_that_lacks_local_history_is_not_taken() {
     let folder = tempfile::tempdir().unwrap();
-    let view = View::new(Place::Folder(folder.path().to_owned()));
+    let view = View::new(DatabaseLocation::Folder(folder.path().to_owned()));
     let (log, position) = log();
     let work = Work::begin(view.clone(), &log).await;
     assert_eq!(work.keys("process-instances", position).await, [100, 200]);
     work.end().await;
     let position = log.commit(2, begun(300, 0));
     log.purge(2, [begun(200, 0), begun(300, 0)].concat());
-    let newcomer = Work::on(Place::Memory, &log).await;
+    let newcomer = Work::on(DatabaseLocation::Memory, &log).await;
     assert_eq!(newcomer.keys("process-instances", position).await, [200, 300]);
     link(&view, &newcomer, true);
     let work = Work::begin(view, &log).await;
@@ -125,7 +125,7 @@ async fn a_copy_that_lacks_local_history_is_not_taken() {
 #[tokio::test(start_paused = true)]
 async fn evicted_history_is_not_searched_and_comes_back_with_the_space() {
     let (folder, (log, position)) = (tempfile::tempdir().unwrap(), log());
-    let donor = Work::on(Place::Memory, &log).await;
+    let donor = Work::on(DatabaseLocation::Memory, &log).await;
     let (view, free) = on_disk_with(folder.path(), true, 50 * MB);
     link(&view, &donor, true);
     let work = Work::begin(view, &log).await;
@@ -139,8 +139,8 @@ async fn evicted_history_is_not_searched_and_comes_back_with_the_space() {
 #[tokio::test(start_paused = true)]
 async fn a_database_is_set_aside_and_fetched_or_removed_with_all_its_files() {
     let (folder, (log, position)) = (tempfile::tempdir().unwrap(), log());
-    let donor = Work::on(Place::Memory, &log).await;
-    let view = View::new(Place::Folder(folder.path().to_owned()));
+    let donor = Work::on(DatabaseLocation::Memory, &log).await;
+    let view = View::new(DatabaseLocation::Folder(folder.path().to_owned()));
     link(&view, &donor, true);
     let diverged = Work::begin(view.clone(), &Log::new()).await;
     assert_eq!(
@@ -167,8 +167,8 @@ async fn an_unrecorded_gap_of_an_earlier_release_is_found_by_its_counts() {
         let (folder, (log, position)) = (tempfile::tempdir().unwrap(), log());
         let path = schema::unpack(2, folder.path());
         rusqlite::Connection::open(path).unwrap().execute_batch(damage).unwrap();
-        let donor = Work::on(Place::Memory, &log).await;
-        let view = View::new(Place::Folder(folder.path().to_owned()));
+        let donor = Work::on(DatabaseLocation::Memory, &log).await;
+        let view = View::new(DatabaseLocation::Folder(folder.path().to_owned()));
         link(&view, &donor, true);
         let work = Work::begin(view, &log).await;
         tokio::time::sleep(Duration::from_secs(30)).await;
@@ -187,7 +187,7 @@ struct Restarting {
 }
 
 #[async_trait]
-impl Others for Restarting {
+impl PeerViews for Restarting {
     fn nodes(&self, _: PartitionId) -> Vec<u32> {
         vec![1]
     }
@@ -226,7 +226,7 @@ impl Others for Restarting {
 async fn chunks_of_two_snapshots_of_one_size_are_not_mixed() {
     for is_earlier_release in [false, true] {
         let folder = tempfile::tempdir().unwrap();
-        let place = |name: &str| Place::Folder(folder.path().join(name));
+        let place = |name: &str| DatabaseLocation::Folder(folder.path().join(name));
         let logs = [Log::new(), Log::new(), Log::new()];
         let start =
             |log: &Log| log.commit(0, (1..=5_000).flat_map(|it| begun(100 * it, 0)).collect());

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use skep_protocol::access::{Ids, Rights};
-use skep_view::{Place, Restricted, StatisticQuery, database_name, statistic};
+use skep_view::{DatabaseLocation, Restricted, StatisticQuery, database_name, statistic};
 
 use super::*;
 
@@ -177,7 +177,7 @@ async fn is_opened_and_goes_on(schema: u32) {
     let folder = tempfile::tempdir().unwrap();
     let database = folder.path().join(database_name(1));
     if schema == NEWEST && std::env::var_os("UPDATE_SCHEMA").is_some() {
-        let work = Work::on(Place::Folder(folder.path().to_owned()), &log).await;
+        let work = Work::on(DatabaseLocation::Folder(folder.path().to_owned()), &log).await;
         assert_eq!(work.keys("process-instances", position).await, [100, 200]);
         work.end().await;
         shell("gzip -9n | base64", &database, &packed(schema));
@@ -186,7 +186,7 @@ async fn is_opened_and_goes_on(schema: u32) {
 
     // The log of what it knows is gone.
     log.forget();
-    let work = Work::on(Place::Folder(folder.path().to_owned()), &log).await;
+    let work = Work::on(DatabaseLocation::Folder(folder.path().to_owned()), &log).await;
     let position = log.commit(3, [begun(300, 0), completed(200), changed(202, 200)].concat());
     assert_eq!(work.keys("process-instances", position).await, [100, 200, 300]);
     assert_only(&work, &[100, 200, 300]).await;

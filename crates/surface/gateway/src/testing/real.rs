@@ -5,12 +5,12 @@ use std::sync::Arc;
 use skep_broker_api::Environment;
 use skep_env::SystemClock;
 use skep_node::{BrokerConfig, RunningNode};
-use skep_view::{Place, View};
+use skep_view::{DatabaseLocation, View};
 
 use crate::service::{Address, Gateway};
 
 pub(crate) async fn real(partitions: u32) -> (Gateway, RunningNode) {
-    real_with(partitions, View::new(Place::Memory)).await
+    real_with(partitions, View::new(DatabaseLocation::Memory)).await
 }
 
 pub(crate) async fn real_with(partitions: u32, view: View) -> (Gateway, RunningNode) {

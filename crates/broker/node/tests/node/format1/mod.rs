@@ -36,7 +36,7 @@ use skep_protocol::{
     MessageIntent, MessageRecord, NO_KEY, Payload, ProcessInstanceCreationIntent,
     ProcessInstanceCreationRecord, VariableDocumentIntent, VariableDocumentRecord,
 };
-use skep_view::{Place as ViewPlace, View};
+use skep_view::{DatabaseLocation, View};
 
 use crate::support::TIMEOUT;
 use crate::view::found;
@@ -260,7 +260,8 @@ async fn a_folder_of_format_1_is_opened_whole_and_goes_on() {
 #[tokio::test]
 async fn a_view_shows_what_a_folder_of_a_release_without_one_has() {
     let disk = unpacked();
-    let config = BrokerConfig { view: Some(View::new(ViewPlace::Memory)), ..config("/data") };
+    let config =
+        BrokerConfig { view: Some(View::new(DatabaseLocation::Memory)), ..config("/data") };
     let broker = RunningNode::start(config, env(Arc::new(disk))).await.unwrap();
     let rows = rows(&broker).await;
     let instances = rows["process_instances_by_definition"];

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use skep_broker_api::{Environment, PartitionHealth, ReplicaControl};
 use skep_node::{BrokerConfig, RunningNode};
-use skep_view::{Place, VIEW_FOLDER, View};
+use skep_view::{DatabaseLocation, VIEW_FOLDER, View};
 
 use super::engine::Engine;
 use super::*;
@@ -27,7 +27,7 @@ impl Admin {
         let config = BrokerConfig {
             partitions: 2,
             backup_dir: Some(folder.path().join("backups")),
-            view: has_view.then(|| View::new(Place::Folder(data.join(VIEW_FOLDER)))),
+            view: has_view.then(|| View::new(DatabaseLocation::Folder(data.join(VIEW_FOLDER)))),
             journal_segment_bytes: 4 * 1024 * 1024,
             ..BrokerConfig::in_folder(&data)
         };

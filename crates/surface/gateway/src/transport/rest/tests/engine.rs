@@ -2,7 +2,7 @@
 
 use futures::StreamExt;
 use skep_node::RunningNode;
-use skep_view::{Place, View};
+use skep_view::{DatabaseLocation, View};
 
 use super::*;
 use crate::proto;
@@ -32,7 +32,7 @@ impl Engine {
 
     /// The same with several partitions.
     pub(super) async fn with_partitions(count: u32, process: &str, files: &[(&str, &str)]) -> Self {
-        let view = View::new(Place::Memory);
+        let view = View::new(DatabaseLocation::Memory);
         let (gateway, broker) = real_with(count, view.clone()).await;
         let (router, grpc) = (router(gateway.clone()), GrpcService::new(gateway.clone()));
         let model = model(process);

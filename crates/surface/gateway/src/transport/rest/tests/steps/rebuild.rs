@@ -5,7 +5,7 @@ use std::sync::Arc;
 use skep_broker_api::Environment;
 use skep_env::{MemoryDisk, SystemClock};
 use skep_node::{BrokerConfig, DataLocation, RunningNode};
-use skep_view::{Place, View};
+use skep_view::{DatabaseLocation, View};
 
 use super::*;
 use crate::proto::gateway_server::Gateway as _;
@@ -14,7 +14,7 @@ use crate::service::Address;
 use crate::transport::grpc::GrpcService;
 
 /// Without a place the broker has no view, so nothing keeps it from compacting its log.
-async fn start(disk: &MemoryDisk, place: Option<Place>) -> Engine {
+async fn start(disk: &MemoryDisk, place: Option<DatabaseLocation>) -> Engine {
     let view = place.map(View::new);
     let config = BrokerConfig {
         data: DataLocation::Folder("/data".into()),
@@ -28,7 +28,13 @@ async fn start(disk: &MemoryDisk, place: Option<Place>) -> Engine {
     let address = Address { host: "127.0.0.1".to_owned(), port: 26_500 };
     let gateway = Gateway::new(Arc::new(broker.clone()), Arc::new(SystemClock), address);
     let (router, grpc) = (router(gateway.clone()), GrpcService::new(gateway.clone()));
-    Engine { gateway, router, grpc, broker, view: view.unwrap_or_else(|| View::new(Place::Memory)) }
+    Engine {
+        gateway,
+        router,
+        grpc,
+        broker,
+        view: view.unwrap_or_else(|| View::new(DatabaseLocation::Memory)),
+    }
 }
 
 #[tokio::test]
@@ -36,7 +42,7 @@ async fn a_rebuilt_view_reports_missing_steps_and_continues_from_a_snapshot() {
     // The database is lost, or it has missed a part of the log.
     for is_lost in [true, false] {
         let (disk, folder) = (MemoryDisk::new(), tempfile::tempdir().unwrap());
-        let place = |name: &str| Some(Place::Folder(folder.path().join(name)));
+        let place = |name: &str| Some(DatabaseLocation::Folder(folder.path().join(name)));
         let engine = start(&disk, place("first")).await;
         let content = model(&process("p", RECORDED)).into();
         let resources = vec![Resource { name: "p.bpmn".to_owned(), content }];
