@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use skep_feed::{DatabaseLocation as LogPlace, Reader};
+use skep_feed::{Place as LogPlace, Reader};
 use skep_protocol::*;
 use skep_search::{Order, Search};
 use skep_view::{
