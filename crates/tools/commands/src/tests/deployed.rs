@@ -63,7 +63,7 @@ fn needs_lab(_: &Cli) -> bool {
 
 #[test]
 fn the_deployments_need_no_lab() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../deploy");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..").join("deploy");
     let mut all = Vec::new();
     for file in walkdir::WalkDir::new(folder).into_iter().map(Result::unwrap) {
         let text = std::fs::read_to_string(file.path()).unwrap_or_default();
