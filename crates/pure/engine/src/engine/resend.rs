@@ -3,7 +3,7 @@
 //!
 //! The unacknowledged ones are in four tables, which may hold a million rows for an unreachable partition. Each pass
 //! resumes a scan of each table, so that it reaches every row eventually. It tracks retry times for a limited number of
-//! rows per partition: more would not help a silent one. The times are not state, and a new leader starts anew.
+//! rows per partition: more would not help an unreachable one. The times are not state, so a leader change resets them.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;

@@ -1,4 +1,4 @@
-//! What an element instance waits for: timers, messages, signals, conditions and pending triggers.
+//! The wait states of an element instance: timers, messages, signals, conditions and pending triggers.
 
 use skep_protocol::{Key, NO_KEY, ProcessEventRecord, SignalSubscriptionRecord, TimerRecord};
 
