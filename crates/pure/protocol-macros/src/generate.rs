@@ -7,7 +7,7 @@ use syn::Ident;
 use crate::parse::{Body, Field, Item, Member, Variant};
 
 /// The attributes of a struct that the macro consumes.
-const MARKERS: [&str; 3] = ["no_export", "fast_encode", "overwrite"];
+const MARKERS: [&str; 4] = ["no_export", "fast_encode", "overwrite", "heap_bytes"];
 
 pub(crate) fn item(item: &Item) -> TokenStream {
     match &item.body {
@@ -58,7 +58,7 @@ fn enumeration(item: &Item, repr: &Ident, variants: &[Variant]) -> TokenStream {
 
 fn message(item: &Item, members: &[Member]) -> TokenStream {
     let Item { attributes, ident, .. } = item;
-    let [no_export, is_fast, overwrites] =
+    let [no_export, is_fast, overwrites, has_heap_bytes] =
         MARKERS.map(|marker| attributes.iter().any(|it| it.path().is_ident(marker)));
     let attributes = attributes.iter().filter(|it| !MARKERS.iter().any(|m| it.path().is_ident(m)));
     let stored = members.iter().filter_map(|member| match member {
@@ -76,12 +76,16 @@ fn message(item: &Item, members: &[Member]) -> TokenStream {
     };
     let decoder = overwrites.then(|| overwrite(ident, &fields));
     let buffers = fields.iter().any(|it| it.has("pooled")).then(|| buffers(ident, &fields));
+    let heap_bytes = has_heap_bytes.then(|| heap_bytes(ident, &fields));
+    let (counted, requested) = (counted_bytes(&fields), requested_feature(&fields));
     quote! {
         #[derive(Clone, PartialEq, Eq, prost::Message)]
         #(#attributes)*
         pub struct #ident { #(#declarations,)* }
 
-        #exports #encoder #decoder #buffers
+        impl crate::derived::Derived for #ident { #counted #requested }
+
+        #exports #encoder #decoder #buffers #heap_bytes
     }
 }
 
@@ -226,4 +230,48 @@ fn buffers(ident: &Ident, fields: &[&Field]) -> TokenStream {
             }
         }
     }
+}
+
+fn content_bytes(Field { ident, .. }: &Field) -> TokenStream {
+    quote!(crate::derived::ContentBytes::content_bytes(&self.#ident))
+}
+
+fn counted_bytes(fields: &[&Field]) -> Option<TokenStream> {
+    let counted = fields.iter().filter(|it| it.has("counted"));
+    let sizes: Vec<_> = counted.map(|it| content_bytes(it)).collect();
+    (!sizes.is_empty()).then(|| quote!(#[inline] fn counted_bytes(&self) -> usize { #(#sizes)+* }))
+}
+
+fn heap_bytes(ident: &Ident, fields: &[&Field]) -> TokenStream {
+    let sizes = fields.iter().filter_map(|field @ Field { ident, .. }| {
+        let content = content_bytes(field);
+        match type_names(field).first()?.as_str() {
+            "String" | "Bytes" | "Option" => Some(content),
+            "Vec" => Some(quote!(#content + size_of_val(self.#ident.as_slice()))),
+            _ => None,
+        }
+    });
+    quote! {
+        impl #ident {
+            /// Estimated bytes on the heap.
+            #[inline]
+            #[must_use]
+            pub fn heap_bytes(&self) -> usize { #(#sizes)+* }
+        }
+    }
+}
+
+fn requested_feature(fields: &[&Field]) -> Option<TokenStream> {
+    let gates = fields.iter().filter_map(|Field { ident, ty, requires, .. }| {
+        let feature = requires.as_ref()?;
+        Some(quote!((self.#ident != <#ty>::default()).then_some(crate::Feature::#feature)))
+    });
+    let gates: Vec<_> = gates.collect();
+    (!gates.is_empty()).then(|| {
+        quote! {
+            fn requested_feature(&self) -> Option<crate::Feature> {
+                [#(#gates),*].into_iter().flatten().max_by_key(|feature| feature.level)
+            }
+        }
+    })
 }

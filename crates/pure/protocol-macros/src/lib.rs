@@ -1,7 +1,7 @@
-//! [`records!`], which derives the codecs and the export fields of a record from one declaration (ADR 72).
+//! [`records!`], which derives a record's codecs, export fields, sizes and feature gate from one declaration (ADR 72).
 //!
 //! `parse` reads the declarations and `generate` writes the code. That code only lists fields: how a type is encoded or
-//! exported is plain Rust, in the modules `protobuf` and `fields` of `skep-protocol`.
+//! exported is plain Rust, in the modules `protobuf`, `fields` and `derived` of `skep-protocol`.
 #![forbid(unsafe_code)]
 
 mod generate;
@@ -39,12 +39,15 @@ mod parse;
 /// | `hidden` | in neither, usually because a computed field replaces it |
 /// | `pooled` | a string that `clone_into_buffers` copies into a recycled buffer |
 /// | `no_overwrite` | `Overwrite` skips it and leaves its default value |
+/// | `counted` | users control its length, so `Payload::bytes_estimate` counts it |
+/// | `requires = F` | a request that sets it needs `Feature::F`, where `F` is a constant or a call such as `v4("name")` |
 ///
 /// | attribute of a struct | meaning |
 /// |---|---|
 /// | `#[no_export]` | it does not implement `Fields` |
 /// | `#[fast_encode]` | it implements `FastEncode`, a single-pass encoder |
 /// | `#[overwrite]` | it implements `Overwrite`, a decoder that reuses the buffers of a value |
+/// | `#[heap_bytes]` | it has the method `heap_bytes`, which counts all fields |
 ///
 /// An enumeration has `name` and `NAMES`, in SCREAMING_SNAKE_CASE unless a variant has the option `name`. One of `i32`
 /// derives `prost::Enumeration`, and one of `u8` has `from_number`.

@@ -5,8 +5,17 @@ use syn::ext::IdentExt;
 use syn::parse::ParseStream;
 use syn::{Attribute, Error, Expr, Ident, LitInt, LitStr, Result, Token, Type, braced, bracketed};
 
-const FLAGS: [&str; 8] =
-    ["document", "value", "tenant", "root", "internal", "hidden", "pooled", "no_overwrite"];
+const FLAGS: [&str; 9] = [
+    "document",
+    "value",
+    "tenant",
+    "root",
+    "internal",
+    "hidden",
+    "pooled",
+    "no_overwrite",
+    "counted",
+];
 
 pub(crate) struct Item {
     pub(crate) attributes: Vec<Attribute>,
@@ -32,6 +41,8 @@ pub(crate) struct Field {
     /// Its name in exports.
     pub(crate) name: String,
     pub(crate) enumeration: Option<Ident>,
+    /// A constant or a constructor call of `Feature`.
+    pub(crate) requires: Option<Expr>,
     flags: Vec<Ident>,
 }
 
@@ -52,6 +63,7 @@ pub(crate) struct Variant {
 struct Options {
     name: Option<String>,
     enumeration: Option<Ident>,
+    requires: Option<Expr>,
     flags: Vec<Ident>,
 }
 
@@ -86,9 +98,10 @@ fn member(input: ParseStream) -> Result<Member> {
     let attributes = Attribute::parse_outer(input)?;
     input.parse::<Token![pub]>()?;
     let (ident, _, ty) = (input.parse::<Ident>()?, input.parse::<Token![:]>()?, input.parse()?);
-    let (tag, Options { name, enumeration, flags }) = number_and_options(input)?;
+    let (tag, Options { name, enumeration, requires, flags }) = number_and_options(input)?;
     let name = name.unwrap_or_else(|| ident.to_string().to_lower_camel_case());
-    Ok(Member::Stored(Box::new(Field { attributes, ident, ty, tag, name, enumeration, flags })))
+    let field = Field { attributes, ident, ty, tag, name, enumeration, requires, flags };
+    Ok(Member::Stored(Box::new(field)))
 }
 
 fn variant(input: ParseStream) -> Result<Variant> {
@@ -113,8 +126,12 @@ fn number_and_options(input: ParseStream) -> Result<(LitInt, Options)> {
         match key.to_string().as_str() {
             "name" => options.name = Some(content.parse::<LitStr>()?.value()),
             "enum" => options.enumeration = Some(content.parse()?),
+            "requires" => options.requires = Some(content.parse()?),
             flag if FLAGS.contains(&flag) => options.flags.push(key),
-            _ => return Err(Error::new(key.span(), format!("expected name, enum or {FLAGS:?}"))),
+            _ => {
+                let expected = format!("expected name, enum, requires or {FLAGS:?}");
+                return Err(Error::new(key.span(), expected));
+            }
         }
         content.parse::<Option<Token![,]>>()?;
     }

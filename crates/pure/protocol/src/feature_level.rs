@@ -291,31 +291,12 @@ impl Command {
     }
 
     /// The features that a client's request uses. Earlier releases ignore fields that they do not know, so a field that
-    /// changes the meaning of a request is listed here.
+    /// changes the meaning of a request has the option `requires`, or is listed here if only some values do.
     pub fn requested_features(&self) -> impl Iterator<Item = Feature> + use<> {
         let is_foreign = |tenant_id: &str| tenant_or_default(tenant_id) != DEFAULT_TENANT;
         let of_fields = match &self.payload {
             Payload::JobBatch(_, it) if it.tenant_ids.iter().any(|id| is_foreign(id)) => {
                 Some(Feature::TENANTS)
-            }
-            Payload::Incident(_, it) if !it.variables.is_empty() => {
-                Some(Feature::RESOLUTION_VARIABLES)
-            }
-            Payload::Message(_, it) if !it.business_id.is_empty() => {
-                Some(Feature::MESSAGE_BUSINESS_ID)
-            }
-            Payload::MessageCorrelation(_, it) if !it.business_id.is_empty() => {
-                Some(Feature::MESSAGE_BUSINESS_ID)
-            }
-            Payload::ProcessInstanceCreation(_, it) if !it.version_tag.is_empty() => {
-                Some(Feature::CREATION_BY_VERSION_TAG)
-            }
-            Payload::UserTask(_, it) if it.precondition.is_some() => {
-                Some(Feature::EXPECTED_VARIABLES)
-            }
-            Payload::Job(_, it) if it.precondition.is_some() => Some(Feature::EXPECTED_VARIABLES),
-            Payload::Job(_, it) if !it.business_id.is_empty() => {
-                Some(Feature::COMPLETION_BUSINESS_ID)
             }
             Payload::HistoryDeletion(_, it) if it.is_of_decision() => {
                 Some(Feature::DECISION_DELETION)
@@ -328,7 +309,7 @@ impl Command {
             Payload::BatchOperationCreation(_, it) if !it.variables.is_empty() => {
                 Some(Feature::RESOLUTION_VARIABLES)
             }
-            _ => None,
+            payload => payload.requested_feature(),
         };
         let of_caller = self.caller.rights().map(|_| Feature::ACCESS_CONTROL);
         let of_tenant =

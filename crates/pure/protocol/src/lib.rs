@@ -25,6 +25,7 @@
 pub mod access;
 mod caller;
 pub mod codec;
+mod derived;
 mod entry_id;
 mod feature_level;
 pub mod fields;

@@ -1,7 +1,5 @@
 //! The methods of [`Payload`], and the macro that generates it from the table in `value/mod.rs`.
 
-use prost::Message;
-
 use crate::value::{Payload, known_names};
 
 /// The tenant of a value, if its type is `owned` by one.
@@ -88,6 +86,15 @@ macro_rules! payloads {
                 match self { $(Self::$name(_, value) => value.encoded_len(),)* }
             }
 
+            #[inline]
+            pub(crate) fn counted_bytes(&self) -> usize {
+                match self { $(Self::$name(_, value) => value.counted_bytes(),)* }
+            }
+
+            pub(crate) fn requested_feature(&self) -> Option<$crate::Feature> {
+                match self { $(Self::$name(_, value) => value.requested_feature(),)* }
+            }
+
             /// Appends the encoded value.
             pub fn encode_value(&self, out: &mut Vec<u8>) {
                 match self { $(Self::$name(_, value) => value.encode_raw(out),)* }
@@ -150,84 +157,26 @@ impl Payload {
         }
     }
 
-    /// The size of the fields whose length users control: texts, documents, lists.
+    /// The size of the fields whose length users control: texts, documents, lists. Most values mark them as `counted`.
     fn variable_bytes(&self) -> usize {
         match self {
-            Self::ProcessInstance(_, value) => {
-                let path = value.path.as_ref().map_or(0, |path| path.encoded_len());
-                value.element_id.len()
-                    + value.bpmn_process_id.len()
-                    + value.join_element_id.len()
-                    + path
-            }
-            Self::Variable(_, value) => value.value.len() + value.name.len(),
-            Self::Job(_, value) => {
-                let headers = value.headers.iter();
-                value.variables.len()
-                    + value.error_message.len()
-                    + value.error_code.len()
-                    + value.job_type.len()
-                    + headers.map(|header| header.key.len() + header.value.len()).sum::<usize>()
-            }
             Self::Deployment(_, value) => value
                 .resources
                 .iter()
                 .map(|resource| resource.content.len() + resource.name.len())
                 .sum(),
-            Self::Message(_, value) => {
-                value.variables.len()
-                    + value.name.len()
-                    + value.correlation_key.len()
-                    + value.message_id.len()
-            }
-            Self::MessageSubscription(_, value) => {
-                value.variables.len() + value.message_name.len() + value.correlation_key.len()
-            }
-            Self::ProcessMessageSubscription(_, value) => {
-                value.variables.len() + value.message_name.len() + value.correlation_key.len()
-            }
-            Self::MessageStartEventSubscription(_, value) => {
-                value.variables.len() + value.message_name.len() + value.correlation_key.len()
-            }
-            Self::MessageCorrelation(_, value) => {
-                value.variables.len() + value.name.len() + value.correlation_key.len()
-            }
             Self::JobBatch(_, value) => {
                 value.job_keys.len() * 9
                     + value.fetch_variables.iter().map(|name| name.len() + 2).sum::<usize>()
             }
-            Self::VariableDocument(_, value) => value.variables.len(),
-            Self::ProcessInstanceCreation(_, value) => value.variables.len(),
-            Self::ProcessInstanceResult(_, value) => value.variables.len(),
-            Self::Process(_, value) => value.resource.len(),
-            Self::ProcessEvent(_, value) => value.variables.len(),
             Self::DecisionRequirements(_, value) => {
                 value.resource.len()
                     + value.imports.iter().map(|file| file.content.len()).sum::<usize>()
             }
-            Self::Signal(_, value) => value.variables.len() + value.signal_name.len(),
-            Self::SignalSubscription(_, value) => value.signal_name.len(),
-            Self::Form(_, value) => value.resource.len(),
-            Self::Resource(_, value) => value.resource.len(),
-            Self::ConditionalEvaluation(_, value) => value.variables.len(),
-            Self::ResourceDeletion(_, value) => {
-                value.batch_operation.as_ref().map_or(0, |it| it.encoded_len())
-            }
             Self::BatchOperationExecution(_, value) => value.error_message.len(),
-            Self::MultiInstance(_, value) => value.input_collection.len() + value.output.len(),
-            Self::CompensationSubscription(_, value) => value.variables.len(),
-            Self::ConditionalSubscription(_, value) => value.condition.len(),
-            Self::CommandDistribution(_, value) => value.command.len(),
             Self::ProcessInstanceBatch(_, value) => {
                 value.steps.iter().map(|step| step.len() + 4).sum()
             }
-            Self::Incident(_, value) => {
-                let path = value.path.as_ref().map_or(0, |path| path.encoded_len());
-                value.error_message.len() + value.retry_step.len() + value.variables.len() + path
-            }
-            Self::ProcessInstanceBusinessId(_, value) => value.business_id.len(),
-            Self::ImportedKey(_, value) => value.source.len() + value.source_key.len(),
-            Self::Error(_, value) => value.exception_message.len(),
             Self::Decision(..)
             | Self::Timer(..)
             | Self::Escalation(..)
@@ -239,8 +188,7 @@ impl Payload {
             | Self::Purge(..)
             | Self::Reader(..)
             | Self::Checkpoint(..) => 0,
-            // These are rare, or have no single large part.
-            _ => self.encoded_len(),
+            _ => self.counted_bytes(),
         }
     }
 }
@@ -253,6 +201,24 @@ mod tests {
     #[test]
     fn no_value_is_larger_than_that_of_a_job() {
         assert_eq!(size_of::<Payload>(), size_of::<JobRecord>() + 8);
+    }
+
+    #[test]
+    fn the_estimate_has_the_counted_fields_and_the_heap_size_has_all() {
+        let job = JobRecord {
+            job_type: "pay".to_owned(),
+            headers: vec![Header { key: "k".to_owned(), value: "vv".to_owned() }],
+            worker: "worker".to_owned(),
+            tags: vec!["t".to_owned()],
+            retries: 3,
+            ..JobRecord::default()
+        };
+        assert_eq!(job.heap_bytes(), 13 + size_of::<Header>() + size_of::<String>());
+        assert_eq!(Payload::Job(JobIntent::Created, job).variable_bytes(), 6);
+
+        let task = UserTaskRecord { assignee: "ada".to_owned(), ..UserTaskRecord::default() };
+        let unmarked = Payload::UserTask(UserTaskIntent::Created, Box::new(task));
+        assert_eq!(unmarked.variable_bytes(), unmarked.encoded_len());
     }
 
     #[test]

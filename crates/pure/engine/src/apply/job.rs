@@ -73,8 +73,7 @@ fn failed(state: &mut State, key: Key, value: &JobRecord) {
         JobState::Failed
     };
     change(state, key, target, |job| {
-        job.retries = value.retries;
-        job.error_message.clone_from(&value.error_message);
+        job.copy_failure(value);
         job.recurring_time_ms = value.recurring_time_ms;
         job.deadline_ms = 0;
         job.worker.clear();

@@ -72,7 +72,7 @@ pub(super) fn process(
 /// The state's name when the job is in one that does not allow the command.
 fn forbidden_state(intent: JobIntent, job: &Job, value: &JobRecord) -> Option<&'static str> {
     match intent {
-        // A late answer is as good as a timely one while nobody else answered.
+        // A worker may respond after its deadline, unless another one has responded.
         JobIntent::Complete | JobIntent::Fail | JobIntent::ThrowError => {
             if job.is(JobState::Failed) {
                 Some("FAILED")
@@ -158,7 +158,7 @@ fn corrects_modeled_assignee(context: &Context<'_>, job: &JobRecord, value: &Job
             == Some(true)
 }
 
-/// What a worker may decide, by the kind of its job: nothing is dropped silently.
+/// Rejects a result or variables that this kind of job would ignore.
 fn check_result(job: &JobRecord, value: &JobRecord) -> Result<(), String> {
     let kind = job.kind();
     let has_variables = || document::entries(&value.variables).is_some_and(|it| !it.is_empty());
@@ -208,7 +208,7 @@ fn check_result(job: &JobRecord, value: &JobRecord) -> Result<(), String> {
 
 fn fail(context: &mut Context<'_>, command: &Command, job: Job, value: &JobRecord) {
     let mut record = job.record;
-    record.retries = value.retries;
+    record.copy_failure(value);
     record.error_message = shorten(&value.error_message);
     record.retry_back_off_ms = value.retry_back_off_ms;
     record.recurring_time_ms = if value.retries > 0 && value.retry_back_off_ms > 0 {
@@ -317,7 +317,7 @@ fn update(
     Ok(())
 }
 
-/// The activation or back-off ended, or the job could not be delivered: anybody may have it.
+/// The activation or back-off ended, or the job could not be delivered: it is activatable again.
 fn offer_again(
     context: &mut Context<'_>,
     command: &Command,
@@ -368,7 +368,7 @@ fn shorten(message: &str) -> String {
     message.chars().take(ERROR_MESSAGE_CHARS_MAX).collect()
 }
 
-/// Variables of a listener's worker: those before an element stay with it, those behind it go outward.
+/// Sets the variables of an execution listener: an end listener's propagate to the flow scope, the others are local.
 fn take_from_listener(context: &mut Context<'_>, key: Key, event: i32, document: &bytes::Bytes) {
     let Ok(entries) = variables::entries(document) else { return };
     let around = context.state.element_instances.read(&key, |it| {

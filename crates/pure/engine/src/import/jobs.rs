@@ -205,14 +205,14 @@ impl Installer<'_, '_> {
     /// Writes the last failure of a job. Something has to end each state in which no worker gets the job.
     fn install_failure(&mut self, node: &Node<'_>, given: &Job, key: Key) -> Checked {
         let (has_incident, backs_off) = (given.incident.is_some(), given.retry_at_ms != 0);
-        if given.error_code.is_none() && given.error_message.is_empty() && !backs_off {
+        if !given.has_failure() {
             if !has_incident && given.retries.is_some_and(|retries| retries < 0) {
                 return Err(node.invalid("has a job with negative retries, and no incident"));
             }
             return Ok(());
         }
         let mut job = self.context.state.jobs.expect(&key).record;
-        job.error_message.clone_from(&given.error_message);
+        given.copy_failure_to(&mut job);
         if backs_off && (has_incident || given.error_code.is_some() || given.retry_at_ms < 0) {
             let reason =
                 "has a job whose backoff ends before 1970, or goes with an incident or an error";
@@ -227,10 +227,8 @@ impl Installer<'_, '_> {
                 ));
             }
             check_name(node, "error code", code)?;
-            job.error_code.clone_from(code);
             JobIntent::ErrorThrown
         } else if job.retries > 0 || has_incident || backs_off {
-            job.recurring_time_ms = given.retry_at_ms;
             JobIntent::Failed
         } else {
             return Err(node.invalid("has a failed job without retries, but not its incident"));

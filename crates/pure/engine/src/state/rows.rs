@@ -9,7 +9,6 @@ use skep_protocol::{
 
 use super::{Shared, TenantName};
 use crate::value::buffers::refill;
-use crate::value::job::job_heap_bytes;
 
 /// Counters of a partition.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
@@ -292,7 +291,7 @@ impl Job {
     pub(super) fn heap_bytes(&self) -> usize {
         /// The rounding of small allocations.
         const OVERHEAD_BYTES: usize = 48;
-        size_of::<Self>() + OVERHEAD_BYTES + job_heap_bytes(&self.record)
+        size_of::<Self>() + OVERHEAD_BYTES + self.record.heap_bytes()
     }
 
     pub(crate) fn is(&self, state: JobState) -> bool {

@@ -1,6 +1,6 @@
-//! The sizes of a job: as it is sent, and in memory. A new text or list counts in both.
+//! The size of an activated job in a response.
 
-use skep_protocol::{Header, JobRecord, UserTaskRecord};
+use skep_protocol::{JobRecord, UserTaskRecord};
 
 use super::json_length::{json_length, text_length};
 
@@ -21,11 +21,7 @@ pub(crate) fn length_without_variables(
     worker: &str,
     user_task: Option<&UserTaskRecord>,
 ) -> usize {
-    let headers = job.headers.iter().flat_map(|header| [&header.key, &header.value]);
-    let texts = [&job.job_type, &job.element_id, &job.bpmn_process_id, &job.tenant_id];
-    let business_id = Some(&job.business_id).filter(|id| !id.is_empty());
-    let texts = headers.chain(texts).chain(&job.tags).chain(business_id);
-    let texts = texts.map(|text| text_length(text.as_bytes()) + 1);
+    let texts = job.delivered_strings().map(|text| text_length(text.as_bytes()) + 1);
     JOB_BYTES
         + text_length(worker.as_bytes())
         + texts.sum::<usize>()
@@ -36,7 +32,7 @@ pub(crate) fn length_without_variables(
 /// names, numbers and punctuation of REST.
 const JOB_BYTES: usize = 800;
 
-/// Bytes of what a job says of a user task, besides its texts.
+/// Bytes of the user task in a listener job, besides its texts.
 const USER_TASK_BYTES: usize = 200;
 
 fn user_task_length(task: &UserTaskRecord) -> usize {
@@ -44,30 +40,4 @@ fn user_task_length(task: &UserTaskRecord) -> usize {
     let texts = [&task.action, &task.assignee, &task.due_date, &task.follow_up_date];
     let texts = texts.into_iter().chain(lists.into_iter().flatten());
     USER_TASK_BYTES + texts.map(|text| text_length(text.as_bytes()) + 1).sum::<usize>()
-}
-
-/// Estimated bytes that a job has on the heap.
-#[inline]
-pub(crate) fn job_heap_bytes(job: &JobRecord) -> usize {
-    let texts = [
-        &job.job_type,
-        &job.element_id,
-        &job.bpmn_process_id,
-        &job.worker,
-        &job.error_message,
-        &job.error_code,
-        &job.tenant_id,
-        &job.lease_token,
-        &job.business_id,
-    ];
-    texts.iter().map(|text| text.len()).sum::<usize>()
-        + job.variables.len()
-        + job
-            .headers
-            .iter()
-            .map(|it| size_of::<Header>() + it.key.len() + it.value.len())
-            .sum::<usize>()
-        + job.tags.iter().map(|tag| size_of::<String>() + tag.len()).sum::<usize>()
-        + job.result.as_deref().map_or(0, prost::Message::encoded_len)
-        + job.secrets.as_deref().map_or(0, prost::Message::encoded_len)
 }

@@ -67,8 +67,8 @@ fn every_field_and_enumeration_value_is_pinned() {
     let sources = files.map(|file| std::fs::read_to_string(file.unwrap().path()).unwrap());
     let actual = sources.flat_map(|source| numbers_in(&source)).collect();
     let without_level = |entry: &String| entry.split_once(' ').unwrap().1.to_owned();
-    let advice = "An earlier release ignores a field that it does not know. Unless that is harmless, gate it in \
-                  Command::requested_features, or where the engine writes it.";
+    let advice = "An earlier release ignores a field that it does not know. Unless that is harmless, gate it with \
+                  the option `requires`, or where the engine writes it.";
     assert_pinned(&actual, &pinned("fields ").iter().map(without_level).collect(), advice);
 }
 
@@ -93,4 +93,14 @@ fn fields_that_an_earlier_release_would_ignore_are_features() {
     let caller = Caller::named("ada").with_rights(Some(Arc::new(Rights::unrestricted())));
     assert_eq!(features(&Command { caller, ..plain.clone() }), [Feature::ACCESS_CONTROL]);
     assert_eq!(features(&Command { purge_id: 1, ..plain }), [Feature::PURGE]);
+}
+
+#[test]
+fn a_request_needs_the_newest_of_the_gated_fields_that_it_sets() {
+    let of = |job| Payload::Job(JobIntent::Complete, job).requested_feature();
+    assert_eq!(of(JobRecord::default()), None);
+    let job = JobRecord { business_id: "order-7".to_owned(), ..Default::default() };
+    assert_eq!(of(job.clone()), Some(Feature::COMPLETION_BUSINESS_ID));
+    let job = JobRecord { precondition: Some(Box::default()), ..job };
+    assert_eq!(of(job), Some(Feature::EXPECTED_VARIABLES));
 }

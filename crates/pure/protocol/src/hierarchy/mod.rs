@@ -7,6 +7,7 @@
 #![allow(missing_docs, reason = "the reference page of the format describes the fields")]
 
 mod format;
+mod job;
 
 use bytes::Bytes;
 use prost::{Enumeration, Message};

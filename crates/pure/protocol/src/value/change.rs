@@ -50,7 +50,7 @@ crate::records! {
         /// Process instance.
         pub process_instance_key: Key = 1,
         /// The new business id.
-        pub business_id: String = 2,
+        pub business_id: String = 2 [counted],
         /// Tenant; empty means the default one.
         pub tenant_id: String = 3 [tenant],
         /// ASSIGNED: entities of the instance with a lower key do not get the id. 0 if it had the id already.
@@ -207,7 +207,7 @@ crate::records! {
         /// Only this process definition; 0 means the latest version of each.
         pub process_definition_key: Key = 1,
         /// Variables that the conditions are evaluated with, and that the instances get.
-        pub variables: Bytes = 2 [document],
+        pub variables: Bytes = 2 [document, counted],
         /// EVALUATED: the instances.
         pub started: Vec<StartedInstance> = 3 [name = "processInstances"],
         /// Tenant; empty means the default one.

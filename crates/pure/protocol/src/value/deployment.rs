@@ -89,7 +89,7 @@ crate::records! {
         /// File that it came from.
         pub resource_name: String = 4,
         /// The file's content; empty on deletion.
-        pub resource: Bytes = 5,
+        pub resource: Bytes = 5 [counted],
         /// Checksum of the file.
         pub checksum: Bytes = 6,
         "duplicate" => Field::Flag(false),
@@ -117,7 +117,7 @@ crate::records! {
         /// The type of that definition.
         pub resource_type: i32 = 5 [enum = HistoryType, internal],
         /// The operation that deletes its instances. Only the client's command has the items.
-        pub batch_operation: Option<Box<BatchOperationRecord>> = 6 [internal],
+        pub batch_operation: Option<Box<BatchOperationRecord>> = 6 [internal, counted],
         /// In a distribution: the subscriptions of the message start events that it has opened on the deployment partition.
         pub start_subscriptions: Vec<crate::MessageStartEventSubscriptionRecord> = 7 [internal],
     }
@@ -141,7 +141,7 @@ crate::records! {
         pub intent: u32 = 3 [hidden],
         "intent" => Field::Text(names_of(self.value_type, self.intent).1),
         /// Encoded value of the command (STARTED only).
-        pub command: Bytes = 4 [hidden],
+        pub command: Bytes = 4 [hidden, counted],
         "commandValue" => Field::Command(self.value_type, self.intent, &self.command),
         /// Key of the command.
         pub command_key: Key = 5 [internal],

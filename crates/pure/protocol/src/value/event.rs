@@ -48,7 +48,7 @@ crate::records! {
         /// Instance of that.
         pub throw_event_instance_key: Key = 9,
         /// The local variables of the activity.
-        pub variables: Bytes = 10 [document],
+        pub variables: Bytes = 10 [document, counted],
         /// Tenant; empty means the default one.
         pub tenant_id: String = 11 [tenant],
     }
@@ -69,7 +69,7 @@ crate::records! {
         /// Event that waits.
         pub catch_event_id: String = 5,
         /// The condition.
-        pub condition: String = 6,
+        pub condition: String = 6 [counted],
         /// It closes after its first trigger.
         pub interrupting: bool = 7,
         /// Tenant; empty means the default one.

@@ -22,7 +22,7 @@ crate::records! {
         /// File that it came from.
         pub resource_name: String = 5,
         /// The file's content; empty on deletion.
-        pub resource: Bytes = 6,
+        pub resource: Bytes = 6 [counted],
         /// Checksum of the file.
         pub checksum: Bytes = 7,
         "duplicate" => Field::Flag(false),
@@ -66,7 +66,7 @@ crate::records! {
         /// File that it came from.
         pub resource_name: String = 5,
         /// The file's content; empty on deletion.
-        pub resource: Bytes = 6,
+        pub resource: Bytes = 6 [counted],
         /// Checksum of the file.
         pub checksum: Bytes = 7,
         "duplicate" => Field::Flag(false),

@@ -65,9 +65,9 @@ crate::records! {
         /// The kind of the entity.
         pub kind: i32 = 1 [name = "type", enum = ImportedKind],
         /// The name of the system that the entity comes from.
-        pub source: String = 2,
+        pub source: String = 2 [counted],
         /// Its key there; empty if the import has given none.
-        pub source_key: String = 3,
+        pub source_key: String = 3 [counted],
         /// When it was created there, epoch milliseconds; 0 if that is unknown.
         pub started_ms: i64 = 4 [name = "startDate"],
         /// The element instance that it is or belongs to.

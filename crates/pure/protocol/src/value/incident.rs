@@ -32,7 +32,7 @@ crate::records! {
         /// Kind.
         pub error_type: i32 = 1 [enum = ErrorType],
         /// What went wrong and what to do.
-        pub error_message: String = 2,
+        pub error_message: String = 2 [counted],
         /// Process id.
         pub bpmn_process_id: String = 3,
         /// Process definition.
@@ -48,7 +48,7 @@ crate::records! {
         /// Scope whose variables to look at.
         pub variable_scope_key: Key = 9,
         /// The path to the element instance; none when there is no element, and in incidents that are older than this field.
-        pub path: Option<Box<PathRecord>> = 14 [hidden],
+        pub path: Option<Box<PathRecord>> = 14 [hidden, counted],
         "elementInstancePath" => Field::ElementPath(self.path()),
         "processDefinitionPath" => Field::DefinitionPath(self.path()),
         "callingElementPath" => Field::CallPath(self.path()),
@@ -58,12 +58,12 @@ crate::records! {
         pub root_process_instance_key: Key = 13 [root],
         /// The step to repeat when the incident is resolved, encoded by the engine; empty means: activate
         /// or complete the element again, by its state.
-        pub retry_step: bytes::Bytes = 11 [internal],
+        pub retry_step: bytes::Bytes = 11 [internal, counted],
         /// When it was raised, epoch milliseconds; 0 while that is only known by the record's own time, and
         /// for incidents that are older than this field.
         pub created_ms: i64 = 12 [name = "created", internal],
         /// RESOLVE: variables to set before the retry, starting from the incident's variable scope.
-        pub variables: bytes::Bytes = 15 [document, internal],
+        pub variables: bytes::Bytes = 15 [document, internal, counted, requires = RESOLUTION_VARIABLES],
     }
 
     /// Intents of ERROR: the engine failed on a command; the instance has an incident.
@@ -72,7 +72,7 @@ crate::records! {
     /// Value of ERROR: the engine itself failed on a command; nothing else of it was applied.
     pub struct ErrorRecord {
         /// What happened.
-        pub exception_message: String = 1,
+        pub exception_message: String = 1 [counted],
         "stacktrace" => Field::Text(""),
         /// Position of the command.
         pub error_event_position: u64 = 2,

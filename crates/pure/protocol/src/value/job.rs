@@ -83,9 +83,10 @@ crate::records! {
     /// Value of JOB.
     #[fast_encode]
     #[overwrite]
+    #[heap_bytes]
     pub struct JobRecord {
         /// Job type.
-        pub job_type: String = 1 [name = "type", pooled],
+        pub job_type: String = 1 [name = "type", pooled, counted],
         /// Element that the job belongs to.
         pub element_id: String = 2 [pooled],
         /// Element instance that the job belongs to.
@@ -99,7 +100,7 @@ crate::records! {
         /// Process definition.
         pub process_definition_key: Key = 6,
         /// Headers of the model and reserved ones.
-        pub headers: Vec<Header> = 8 [name = "customHeaders"],
+        pub headers: Vec<Header> = 8 [name = "customHeaders", counted],
         /// Worker that holds it.
         pub worker: String = 9 [pooled],
         /// Retries left.
@@ -113,11 +114,11 @@ crate::records! {
         /// Length of an activation in milliseconds (UPDATE_TIMEOUT).
         pub timeout_ms: i64 = 14 [name = "timeout"],
         /// Variables given by the worker.
-        pub variables: Bytes = 15 [document],
+        pub variables: Bytes = 15 [document, counted],
         /// Message of a failure or thrown error. YIELD: why the job cannot be delivered, for an incident.
-        pub error_message: String = 16,
+        pub error_message: String = 16 [counted],
         /// Code of a thrown error. YIELD: the name of that incident's error type.
-        pub error_code: String = 17,
+        pub error_code: String = 17 [counted],
         /// Its kind.
         pub kind: i32 = 22 [name = "jobKind", enum = JobKind],
         /// The event type of its listener.
@@ -145,11 +146,11 @@ crate::records! {
         /// UPDATE: change the priority (then `priority` counts).
         pub changes_priority: bool = 28 [internal],
         /// In an activated job: the business id of its process instance. COMPLETE: the one to assign.
-        pub business_id: String = 30 [internal],
+        pub business_id: String = 30 [internal, requires = COMPLETION_BUSINESS_ID],
         /// The secret references in its variables; only in an activated job, for the gateway to resolve.
         pub secrets: Option<Box<SecretReferenceRecord>> = 31 [internal],
         /// COMPLETE: it is rejected unless this holds.
-        pub precondition: Option<Box<Precondition>> = 32 [internal],
+        pub precondition: Option<Box<Precondition>> = 32 [internal, requires = EXPECTED_VARIABLES],
     }
 
     /// Intents of JOB_BATCH.
@@ -193,6 +194,20 @@ crate::records! {
 }
 
 impl JobRecord {
+    /// Copies what a worker reports with a failure: from the command to the event, and from the event to the state.
+    pub fn copy_failure(&mut self, from: &Self) {
+        self.retries = from.retries;
+        self.error_message.clone_from(&from.error_message);
+    }
+
+    /// The stored strings that an activation sends. They count towards the size limit of its response.
+    pub fn delivered_strings(&self) -> impl Iterator<Item = &String> {
+        let headers = self.headers.iter().flat_map(|header| [&header.key, &header.value]);
+        let ids = [&self.job_type, &self.element_id, &self.bpmn_process_id, &self.tenant_id];
+        let business_id = Some(&self.business_id).filter(|id| !id.is_empty());
+        headers.chain(ids).chain(&self.tags).chain(business_id)
+    }
+
     /// The names of the attributes that an update changes.
     fn changed_attributes(&self) -> &'static [&'static str] {
         match (self.changes_retries, self.changes_timeout, self.changes_priority) {

@@ -14,19 +14,19 @@ crate::records! {
     /// Value of MESSAGE.
     pub struct MessageRecord {
         /// Message name.
-        pub name: String = 1,
+        pub name: String = 1 [counted],
         /// Correlation key.
-        pub correlation_key: String = 2,
+        pub correlation_key: String = 2 [counted],
         /// Message id, empty for no uniqueness check.
-        pub message_id: String = 3,
+        pub message_id: String = 3 [counted],
         /// Time to live in milliseconds.
         pub time_to_live_ms: i64 = 4 [name = "timeToLive"],
         /// When it expires, epoch milliseconds (PUBLISHED).
         pub deadline_ms: i64 = 5 [name = "deadline"],
         /// Variables.
-        pub variables: Bytes = 6 [document],
+        pub variables: Bytes = 6 [document, counted],
         /// The business id that a subscription has to have, and that a started instance gets; empty for none.
-        pub business_id: String = 8,
+        pub business_id: String = 8 [requires = MESSAGE_BUSINESS_ID],
         /// Tenant; empty means the default one.
         pub tenant_id: String = 7 [tenant],
     }
@@ -45,17 +45,17 @@ crate::records! {
     /// Value of MESSAGE_CORRELATION: a publication whose caller waits for the correlation.
     pub struct MessageCorrelationRecord {
         /// Message name.
-        pub name: String = 1,
+        pub name: String = 1 [counted],
         /// Correlation key.
-        pub correlation_key: String = 2,
+        pub correlation_key: String = 2 [counted],
         /// Variables.
-        pub variables: Bytes = 3 [document],
+        pub variables: Bytes = 3 [document, counted],
         /// The message.
         pub message_key: Key = 5,
         /// Process instance that took it.
         pub process_instance_key: Key = 6,
         /// The business id that a subscription has to have, and that a started instance gets; empty for none.
-        pub business_id: String = 7,
+        pub business_id: String = 7 [requires = MESSAGE_BUSINESS_ID],
         /// Tenant; empty means the default one.
         pub tenant_id: String = 4 [tenant],
     }
@@ -74,15 +74,15 @@ crate::records! {
         /// Element instance that waits.
         pub element_instance_key: Key = 2,
         /// Message name.
-        pub message_name: String = 3,
+        pub message_name: String = 3 [counted],
         /// Correlation key.
-        pub correlation_key: String = 4,
+        pub correlation_key: String = 4 [counted],
         /// Process id.
         pub bpmn_process_id: String = 5,
         /// Message that is being correlated; in BACKLOGGED, the key after which the backlog begins.
         pub message_key: Key = 6,
         /// Variables of that message.
-        pub variables: Bytes = 7 [document],
+        pub variables: Bytes = 7 [document, counted],
         /// Closes after one correlation.
         pub interrupting: bool = 8,
         /// Tenant; empty means the default one.
@@ -112,15 +112,15 @@ crate::records! {
         /// Element instance that waits.
         pub element_instance_key: Key = 2,
         /// Message name.
-        pub message_name: String = 3,
+        pub message_name: String = 3 [counted],
         /// Correlation key.
-        pub correlation_key: String = 4,
+        pub correlation_key: String = 4 [counted],
         /// Process id.
         pub bpmn_process_id: String = 5,
         /// Message that is being correlated.
         pub message_key: Key = 6,
         /// Variables of that message.
-        pub variables: Bytes = 7 [document],
+        pub variables: Bytes = 7 [document, counted],
         /// Closes after one correlation.
         pub interrupting: bool = 8,
         /// Element that takes the message.
@@ -157,15 +157,15 @@ crate::records! {
         /// Start event.
         pub start_event_id: String = 3,
         /// Message name.
-        pub message_name: String = 4,
+        pub message_name: String = 4 [counted],
         /// Correlation key of the message (CORRELATED).
-        pub correlation_key: String = 5,
+        pub correlation_key: String = 5 [counted],
         /// The message (CORRELATED).
         pub message_key: Key = 6,
         /// The instance that it started (CORRELATED).
         pub process_instance_key: Key = 7,
         /// Variables of the message (CORRELATED).
-        pub variables: Bytes = 8 [document],
+        pub variables: Bytes = 8 [document, counted],
         /// Tenant; empty means the default one.
         pub tenant_id: String = 9 [tenant],
         /// Business id of the message (CORRELATED, BLOCKED).

@@ -39,6 +39,8 @@ mod variable;
 
 use prost::Message;
 
+use crate::derived::Derived;
+
 pub use ad_hoc::*;
 pub use agent::*;
 pub use audit::*;

@@ -17,7 +17,7 @@ crate::records! {
         /// Process instance.
         pub process_instance_key: Key = 2,
         /// INPUT_COLLECTION_EVALUATED: a list, with one item for each instance.
-        pub input_collection: Bytes = 3 [value],
+        pub input_collection: Bytes = 3 [value, counted],
         /// Tenant; empty for the default one.
         pub tenant_id: String = 7 [tenant],
         /// INPUT_COLLECTION_EVALUATED: how many items there are.
@@ -25,7 +25,7 @@ crate::records! {
         /// OUTPUT_COLLECTED: the instance that produced it, from 1.
         pub loop_counter: u32 = 5 [internal],
         /// OUTPUT_COLLECTED: its output. IMPORTED: the output collection so far, if there is one.
-        pub output: Bytes = 6 [value, internal],
+        pub output: Bytes = 6 [value, internal, counted],
         /// IMPORTED: the instances that have ended.
         pub ended: u32 = 8 [internal],
         /// IMPORTED: those of them that have completed.

@@ -64,7 +64,7 @@ crate::records! {
     #[overwrite]
     pub struct ProcessInstanceRecord {
         /// Process id.
-        pub bpmn_process_id: String = 1,
+        pub bpmn_process_id: String = 1 [counted],
         /// Version of the process definition.
         pub version: u32 = 2,
         /// Process definition.
@@ -72,7 +72,7 @@ crate::records! {
         /// Process instance.
         pub process_instance_key: Key = 4,
         /// Element, or sequence flow.
-        pub element_id: String = 5,
+        pub element_id: String = 5 [counted],
         /// Element instance that encloses it; 0 for the process itself.
         pub flow_scope_key: Key = 6,
         /// Element type.
@@ -85,7 +85,7 @@ crate::records! {
         pub parent_element_instance_key: Key = 10,
         /// ELEMENT_ACTIVATING: its ancestors, unless it is a direct child of a root process instance, or the call
         /// hierarchy is too deep.
-        pub path: Option<Box<PathRecord>> = 19 [hidden, no_overwrite],
+        pub path: Option<Box<PathRecord>> = 19 [hidden, no_overwrite, counted],
         "elementInstancePath" => Field::ElementPath(self.path()),
         "processDefinitionPath" => Field::DefinitionPath(self.path()),
         "callingElementPath" => Field::CallPath(self.path()),
@@ -103,7 +103,7 @@ crate::records! {
         pub tokens_taken: u32 = 15 [internal],
         /// The parallel gateway at which tokens wait for each other: the target of a taken flow, or the
         /// gateway that takes them.
-        pub join_element_id: String = 16 [internal],
+        pub join_element_id: String = 16 [internal, counted],
         /// Which instance of a multi-instance activity it is, from 1; 0 for all others.
         pub loop_counter: u32 = 18 [internal],
     }
@@ -124,7 +124,7 @@ crate::records! {
         /// CREATED: the instance.
         pub process_instance_key: Key = 4,
         /// Variables of the root scope (CREATE only).
-        pub variables: Bytes = 5 [document],
+        pub variables: Bytes = 5 [document, counted],
         /// Elements to start at instead of the none start event.
         pub start_element_ids: Vec<String> = 6 [hidden],
         "startInstructions" => Field::Each("elementId", &self.start_element_ids),
@@ -145,7 +145,7 @@ crate::records! {
         /// a timeout; 0 if it will not.
         pub awaited_as: u64 = 12 [internal],
         /// Selects the latest version of the process id with this tag, in place of `version`.
-        pub version_tag: String = 14 [internal],
+        pub version_tag: String = 14 [internal, requires = CREATION_BY_VERSION_TAG],
     }
 
     /// Intents of PROCESS_INSTANCE_RESULT.
@@ -162,7 +162,7 @@ crate::records! {
         /// Process instance.
         pub process_instance_key: Key = 4,
         /// Variables of the root scope.
-        pub variables: Bytes = 5 [document],
+        pub variables: Bytes = 5 [document, counted],
         /// Tags.
         pub tags: Vec<String> = 7,
         /// Business id, empty when none.
@@ -203,7 +203,7 @@ crate::records! {
         /// Element that takes the trigger.
         pub target_element_id: String = 4,
         /// Variables of the trigger.
-        pub variables: Bytes = 5 [document],
+        pub variables: Bytes = 5 [document, counted],
         /// Tenant; empty for the default one.
         pub tenant_id: String = 8 [tenant],
         /// The children of the element instance are terminated first, for an interrupting event sub-process.

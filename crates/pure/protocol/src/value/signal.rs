@@ -11,9 +11,9 @@ crate::records! {
     /// Value of SIGNAL.
     pub struct SignalRecord {
         /// Signal name.
-        pub signal_name: String = 1,
+        pub signal_name: String = 1 [counted],
         /// Variables.
-        pub variables: Bytes = 2 [document],
+        pub variables: Bytes = 2 [document, counted],
         /// Tenant; empty means the default one.
         pub tenant_id: String = 3 [tenant],
         /// BROADCAST between partitions: the length of the chain of thrown signals that ends in this one.
@@ -34,7 +34,7 @@ crate::records! {
         /// Element instance that waits; 0 for start events.
         pub catch_event_instance_key: Key = 3,
         /// Signal name.
-        pub signal_name: String = 1,
+        pub signal_name: String = 1 [counted],
         /// Tenant; empty means the default one.
         pub tenant_id: String = 7 [tenant],
         /// The root of the call hierarchy; 0 in the root itself.

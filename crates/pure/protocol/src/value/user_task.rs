@@ -64,6 +64,6 @@ crate::records! {
         /// In a command: it is rejected unless the task has this assignee; empty means unassigned.
         pub expected_assignee: Option<String> = 24 [internal],
         /// COMPLETE: it is rejected unless this holds. COMPLETING: it is denied unless this still holds after the listeners.
-        pub precondition: Option<Box<Precondition>> = 25 [internal],
+        pub precondition: Option<Box<Precondition>> = 25 [internal, requires = EXPECTED_VARIABLES],
     }
 }

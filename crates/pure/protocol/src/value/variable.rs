@@ -11,9 +11,9 @@ crate::records! {
     /// Value of VARIABLE. The record's key is the variable's and never changes.
     pub struct VariableRecord {
         /// Name.
-        pub name: String = 1,
+        pub name: String = 1 [counted],
         /// Value in MessagePack.
-        pub value: Bytes = 2 [value],
+        pub value: Bytes = 2 [value, counted],
         /// Element instance that owns it.
         pub scope_key: Key = 3,
         /// Process instance.
@@ -46,7 +46,7 @@ crate::records! {
         /// How to merge.
         pub update_semantics: i32 = 2 [enum = UpdateSemantics],
         /// The document (UPDATE only).
-        pub variables: Bytes = 3 [document],
+        pub variables: Bytes = 3 [document, counted],
         /// Tenant; empty for the default one.
         pub tenant_id: String = 4 [tenant],
     }

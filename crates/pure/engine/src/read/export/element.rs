@@ -10,7 +10,7 @@ use skep_protocol::hierarchy::{
     self, Element, ElementState, Headers, Incident, Job, MultiInstance, StepKind, Subscription,
     TaskAttributes, TaskChange, TaskTransition, Timer, Token, UserTask,
 };
-use skep_protocol::{JobKind, Key, NO_KEY, UserTaskRecord};
+use skep_protocol::{Key, NO_KEY, UserTaskRecord};
 
 use super::hierarchy::{Exportable, IN_MOTION, Reader};
 use crate::import::has_local_key;
@@ -203,22 +203,13 @@ impl Reader<'_> {
     fn job(&self, element: Key, key: Key, model: &Model) -> Exportable<Option<Job>> {
         let Some(row) = self.state.jobs.get(&key) else { return Ok(None) };
         let (has_thrown, has_failed) = (row.is(JobState::ErrorThrown), row.is(JobState::Failed));
-        let is_listener =
-            matches!(row.record.kind(), JobKind::ExecutionListener | JobKind::TaskListener);
         let incident = self.state.incidents_by_job.get(&key);
         let mut job = row.record;
         job.headers.retain(|header| !has_local_key(header));
         Ok(Some(Job {
             key: self.name(element, key),
-            job_type: Some(job.job_type),
-            retries: Some(job.retries),
-            priority: Some(job.priority),
-            headers: Some(Headers { headers: job.headers }),
-            listener_index: is_listener.then_some(job.listener_index),
-            error_message: job.error_message,
-            error_code: has_thrown.then_some(job.error_code),
-            retry_at_ms: if has_failed { job.recurring_time_ms } else { 0 },
             incident: incident.map(|it| self.incident(it, model)).transpose()?.flatten(),
+            ..Job::from_record(job, has_thrown, has_failed)
         }))
     }
 
