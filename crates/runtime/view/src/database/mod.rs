@@ -347,6 +347,7 @@ fn prepare(
     let allows_rollback =
         level == FeatureLevel::V1 && (had_window || version <= rollback::USER_VERSION);
     schema::migrate(connection, version, allows_rollback || had_window)?;
+    crate::entity::add_columns(connection)?;
     if had_window {
         rollback::catch_up(connection)?;
         if !allows_rollback {

@@ -1,6 +1,6 @@
 //! Jobs.
 
-use skep_protocol::JobRecord;
+use skep_protocol::{JobKind, JobRecord, ListenerEvent};
 
 use super::*;
 
@@ -23,6 +23,14 @@ row! {
     created: i64, updated: i64, ended: i64, failed: i64,
 }
 
+impl Job {
+    /// Sets the columns that a worker reports with a failure.
+    pub(crate) fn copy_failure(&mut self, job: &JobRecord) {
+        self.retries = Some(job.retries);
+        self.error_message = Some(job.error_message.clone());
+    }
+}
+
 /// Open and ended jobs.
 pub const JOBS: Entity = Entity {
     name: "jobs",
@@ -34,8 +42,8 @@ pub const JOBS: Entity = Entity {
         text("type", "j.job_type"),
         text("worker", "coalesce(j.worker, '')"),
         choice("state", "j.state", JobState::NAMES).implies(OPEN, "j.ended IS NULL"),
-        choice("kind", "j.kind", KINDS),
-        choice("listenerEventType", "j.listener_event", LISTENER_EVENTS),
+        choice("kind", "j.kind", JobKind::NAMES),
+        choice("listenerEventType", "j.listener_event", ListenerEvent::NAMES),
         integer("retries", "j.retries"),
         integer("priority", "coalesce(j.priority, 0)"),
         boolean("hasFailedWithRetriesLeft", "(j.state = 2 AND j.retries > 0)"),
@@ -62,24 +70,6 @@ pub const JOBS: Entity = Entity {
     has_alternatives: false,
 };
 
-/// Job kinds by their number in records.
-const KINDS: &[&str] =
-    &["BPMN_ELEMENT", "EXECUTION_LISTENER", "TASK_LISTENER", "AD_HOC_SUB_PROCESS"];
-
-/// Listener events by their number in records.
-const LISTENER_EVENTS: &[&str] = &[
-    "UNSPECIFIED",
-    "START",
-    "END",
-    "CREATING",
-    "ASSIGNING",
-    "UPDATING",
-    "COMPLETING",
-    "CANCELING",
-    "BEFORE_ALL",
-    "CANCEL",
-];
-
 /// States that only open jobs have. One that threw an error may be open or not.
 const OPEN: &[&str] = &[
     "CREATED",
@@ -101,17 +91,13 @@ const BUSINESS_ID: &str = concat!(
 mod tests {
     use skep_protocol::{JobKind, ListenerEvent};
 
-    use super::{KINDS, LISTENER_EVENTS};
-
     #[test]
     fn kinds_and_events_have_the_numbers_of_records() {
-        for (name, number) in KINDS.iter().zip(0..) {
+        for (name, number) in JobKind::NAMES.iter().zip(0..) {
             assert_eq!(JobKind::try_from(number).expect("known").name(), *name);
         }
-        for (name, number) in LISTENER_EVENTS.iter().zip(0..) {
-            if let Ok(event) = ListenerEvent::try_from(number) {
-                assert_eq!(event.name(), *name);
-            }
+        for (name, number) in ListenerEvent::NAMES.iter().zip(0..) {
+            assert_eq!(ListenerEvent::try_from(number).expect("known").name(), *name);
         }
     }
 }

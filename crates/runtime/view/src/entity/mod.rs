@@ -4,7 +4,7 @@
 //! - The [`Entity`] lists its fields: the name in requests and responses, the type and the SQL. Filters, sort orders,
 //!   results and the OpenAPI document follow from it.
 //!
-//! To make a record field searchable, add it to both, and add its column to `EXTENSIONS` in `schema/mod.rs`. Cursors
+//! To make a record field searchable, add it to both, and mark its column as `#[added]`. Cursors
 //! identify fields by number, so a new field goes to the end of its list.
 
 pub(crate) mod access;
@@ -37,7 +37,7 @@ use skep_protocol::Header;
 use skep_search::{Field, FieldKind};
 
 use self::{cause::cause_hash, column::*, sql::*, state::*};
-use crate::schema::row::{Id, row};
+use crate::schema::row::{Id, Row, row};
 
 pub use self::{
     access::Access, agent::*, audit_log::*, batch_operation::*, decision_definition::*,
@@ -46,6 +46,27 @@ pub use self::{
     message_subscription::*, process_definition::*, process_instance::*, resource::*, user_task::*,
     variable::*,
 };
+
+/// Creates the `#[added]` columns of every table.
+pub(crate) fn add_columns(connection: &rusqlite::Connection) -> rusqlite::Result<()> {
+    AuditEntry::add_columns(connection)?;
+    BatchItem::add_columns(connection)?;
+    BatchOperation::add_columns(connection)?;
+    DecisionDefinition::add_columns(connection)?;
+    DecisionInstance::add_columns(connection)?;
+    DecisionRequirements::add_columns(connection)?;
+    ElementInstance::add_columns(connection)?;
+    ImportedKey::add_columns(connection)?;
+    Incident::add_columns(connection)?;
+    Job::add_columns(connection)?;
+    LateBusinessId::add_columns(connection)?;
+    MessageCorrelation::add_columns(connection)?;
+    MessageSubscription::add_columns(connection)?;
+    ProcessDefinition::add_columns(connection)?;
+    ProcessInstance::add_columns(connection)?;
+    Resource::add_columns(connection)?;
+    UserTask::add_columns(connection)
+}
 
 /// Every entity that clients can search by name.
 pub const ALL: &[&Entity] = &[

@@ -21,10 +21,8 @@ const STEPS: &[&str] = &[
     include_str!("5.sql"),
 ];
 
-/// Additions without a version, each with a table, index or `table.column` that it creates. Earlier releases ignore them and
+/// Additions without a version, each with a table or index that it creates. Earlier releases ignore them and
 /// keep writing, so a rollback stays possible; each has to cope with rows that were written without it.
-///
-/// A new column is one entry: `("job.note", "ALTER TABLE job ADD COLUMN note TEXT")`.
 const EXTENSIONS: &[(&str, &str)] = &[
     ("audit_log_by_tool", include_str!("audit_tools.sql")),
     ("body_count", include_str!("bodies.sql")),
@@ -70,7 +68,7 @@ pub(crate) fn migrate(
         transaction.commit()?;
     }
     for (name, extension) in EXTENSIONS {
-        if !exists(connection, name)? {
+        if !connection.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?")?.exists([name])? {
             let transaction = connection.transaction()?;
             transaction.execute_batch(extension)?;
             transaction.commit()?;
@@ -79,30 +77,7 @@ pub(crate) fn migrate(
     Ok(())
 }
 
-/// Whether the database has a table, index or `table.column`.
-fn exists(connection: &Connection, name: &str) -> rusqlite::Result<bool> {
-    match name.split_once('.') {
-        Some(column) => {
-            connection.prepare("SELECT 1 FROM pragma_table_info(?) WHERE name = ?")?.exists(column)
-        }
-        None => connection.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?")?.exists([name]),
-    }
-}
-
 /// Whether a database of this version needs no migration step.
 pub(crate) fn is_latest(version: i64) -> bool {
     usize::try_from(version) == Ok(STEPS.len())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_extension_is_detected_by_its_table_index_or_column() {
-        let connection = Connection::open_in_memory().unwrap();
-        connection.execute_batch("CREATE TABLE t (a); CREATE INDEX i ON t (a)").unwrap();
-        let found = ["t", "i", "t.a", "u", "t.b", "u.a"].map(|it| exists(&connection, it).unwrap());
-        assert_eq!(found, [true, true, true, false, false, false]);
-    }
 }

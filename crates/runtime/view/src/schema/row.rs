@@ -4,7 +4,7 @@ use std::ops::Deref;
 
 use compact_str::CompactString;
 use rusqlite::types::{ToSqlOutput, Value};
-use rusqlite::{CachedStatement, ToSql, Transaction};
+use rusqlite::{CachedStatement, Connection, ToSql, Transaction};
 
 use crate::limits::ROWS_PER_STATEMENT;
 
@@ -38,9 +38,23 @@ pub(crate) trait Row: Default {
     const TABLE: &'static str;
     /// Its columns after the key.
     const COLUMNS: &'static [&'static str];
+    /// The columns that no migration creates, each with its SQL type.
+    const ADDED: &'static [(&'static str, &'static str)];
 
     /// Binds the columns after the key.
     fn bind(&self, parameters: &mut Parameters<'_>) -> rusqlite::Result<()>;
+
+    /// Creates the [`Self::ADDED`] columns that the table lacks.
+    fn add_columns(connection: &Connection) -> rusqlite::Result<()> {
+        for (column, sql_type) in Self::ADDED {
+            let (table, query) = (Self::TABLE, "SELECT 1 FROM pragma_table_info(?) WHERE name = ?");
+            if !connection.prepare(query)?.exists([table, column])? {
+                connection
+                    .execute_batch(&format!("ALTER TABLE {table} ADD {column} {sql_type}"))?;
+            }
+        }
+        Ok(())
+    }
 
     /// The upsert statement. Merging flows calls a function, for which SQLite copies every page that the statement changes to
     /// a statement journal.
@@ -133,8 +147,14 @@ pub(crate) fn write<R>(
 ///
 /// `column: Type = expression` gives the column's value in a record, as `Type` or `Option<Type>`. The method `copy` sets all
 /// such columns. The others depend on the event, and the fold sets them.
+///
+/// `#[added = "TEXT"] column: Type` adds a column to existing databases without a schema version. Earlier releases ignore
+/// it, so it is null in the rows that they write.
 macro_rules! row {
-    ($name:ident in $table:literal, from $record:ident: $source:ty; $($column:ident: $type:ty $(= $value:expr)?,)*) => {
+    (
+        $name:ident in $table:literal, from $record:ident: $source:ty;
+        $($(#[added = $sql_type:literal])? $column:ident: $type:ty $(= $value:expr)?,)*
+    ) => {
         #[derive(Clone, Debug, Default)]
         pub(crate) struct $name { $(pub(crate) $column: Option<$type>,)* }
 
@@ -148,6 +168,7 @@ macro_rules! row {
         impl $crate::schema::row::Row for $name {
             const TABLE: &'static str = $table;
             const COLUMNS: &'static [&'static str] = &[$(stringify!($column),)*];
+            const ADDED: &'static [(&'static str, &'static str)] = &[$($((stringify!($column), $sql_type),)?)*];
 
             fn bind(&self, parameters: &mut $crate::schema::row::Parameters<'_>) -> rusqlite::Result<()> {
                 $(parameters.bind(&self.$column)?;)*
@@ -157,3 +178,33 @@ macro_rules! row {
     };
 }
 pub(crate) use row;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    row! {
+        Note in "note", from text: str;
+        length: usize = text.len(),
+        #[added = "TEXT"] content: String = text.to_owned(),
+    }
+
+    #[test]
+    fn an_added_column_is_created_once_and_is_null_in_older_rows() {
+        let mut connection = Connection::open_in_memory().unwrap();
+        let older =
+            "CREATE TABLE note (key INTEGER PRIMARY KEY, length); INSERT INTO note VALUES (1, 7)";
+        connection.execute_batch(older).unwrap();
+        Note::add_columns(&connection).unwrap();
+        let transaction = connection.transaction().unwrap();
+        write(&transaction, &Note::upsert(false), 3, [2].into_iter(), |parameters, key| {
+            parameters.bind(&key)?;
+            Note::default().copy("new").bind(parameters)
+        })
+        .unwrap();
+        Note::add_columns(&transaction).unwrap();
+        let all = "SELECT group_concat(length || ' ' || quote(content)) FROM note";
+        let rows: String = transaction.query_row(all, [], |row| row.get(0)).unwrap();
+        assert_eq!(rows, "7 NULL,3 'new'");
+    }
+}

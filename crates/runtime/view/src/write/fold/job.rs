@@ -46,8 +46,7 @@ pub(super) fn fold(batch: &mut Batch, key: Key, now: i64, intent: JobIntent, val
         }
         JobIntent::Failed => {
             row.failed = Some(now);
-            row.retries = Some(value.retries);
-            row.error_message = Some(value.error_message.clone());
+            row.copy_failure(value);
             row.deadline = Some(0);
             JobState::Failed
         }
