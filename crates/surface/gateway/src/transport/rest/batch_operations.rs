@@ -13,7 +13,7 @@ use skep_rest_model::{OnlyReference, OperationReference};
 use skep_view::entity;
 
 use super::incidents::variables;
-use super::jobs::job_update;
+use super::job_records::job_update;
 use super::modification::migration;
 use super::search::search;
 use crate::error::Result;

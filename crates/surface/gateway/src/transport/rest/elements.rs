@@ -8,7 +8,7 @@ use skep_rest_model::instances::SetVariables;
 use skep_rest_model::search::{Truncation, WaitState};
 use skep_view::entity;
 
-use super::jobs::element_to_activate;
+use super::job_records::element_to_activate;
 use super::search::{listing, lookup, page, search, search_state, values};
 use crate::error::Result;
 use crate::json::Json;

@@ -2,76 +2,20 @@
 //!
 //! Its text is that of `skep_rest_model::jobs::ActivatedJobs`. The variables of a job are converted directly into it.
 
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 use skep_broker_api::ActivatedJob as Job;
 use skep_feel::MsgpackError;
 use skep_feel::msgpack::JsonCache;
-use skep_protocol::{Header, UserTaskRecord};
-use skep_rest_model::jobs::{ActivatedJob, JobUserTask, MemberWriter};
+use skep_rest_model::jobs::MemberWriter;
 
+use super::job_records::activated_job;
 use crate::error::Result;
-use crate::json::{append_to, corrupt_document, non_empty, optional_key, tenant};
-use crate::service::physical_tenant;
+use crate::json::{append_to, corrupt_document};
 
 const START: &[u8] = br#"{"jobs":["#;
 
 /// The usual size of a job's JSON without its variables.
 const FIELDS_BYTES: usize = 768;
-
-fn activated_job<V: Default>(activated: &Job, variables: V) -> ActivatedJob<'_, V, Headers<'_>> {
-    let job = &activated.job;
-    ActivatedJob {
-        r#type: job.job_type.as_str().into(),
-        process_definition_id: job.bpmn_process_id.as_str().into(),
-        process_definition_version: job.process_definition_version.into(),
-        element_id: job.element_id.as_str().into(),
-        custom_headers: Headers(&job.headers),
-        worker: job.worker.as_str().into(),
-        retries: job.retries.into(),
-        deadline: job.deadline_ms,
-        variables,
-        tenant_id: tenant(&job.tenant_id),
-        physical_tenant_id: physical_tenant::DEFAULT.into(),
-        job_key: activated.key.into(),
-        process_instance_key: job.process_instance_key.into(),
-        process_definition_key: job.process_definition_key.into(),
-        element_instance_key: job.element_instance_key.into(),
-        kind: job.kind().name().into(),
-        listener_event_type: job.listener_event().name().into(),
-        user_task: activated.user_task.as_deref().map(user_task),
-        tags: job.tags.as_slice().into(),
-        // An older broker does not report it.
-        root_process_instance_key: optional_key(job.root_process_instance_key),
-        business_id: non_empty(&job.business_id),
-        priority: job.priority.into(),
-        job_lease_token: non_empty(&job.lease_token),
-    }
-}
-
-fn user_task(task: &UserTaskRecord) -> JobUserTask<'_> {
-    JobUserTask {
-        action: task.action.as_str().into(),
-        assignee: non_empty(&task.assignee),
-        candidate_groups: task.candidate_groups.as_slice().into(),
-        candidate_users: task.candidate_users.as_slice().into(),
-        changed_attributes: task.changed_attributes.as_slice().into(),
-        due_date: non_empty(&task.due_date),
-        follow_up_date: non_empty(&task.follow_up_date),
-        form_key: optional_key(task.form_key),
-        priority: task.priority.into(),
-        user_task_key: task.user_task_key.into(),
-    }
-}
-
-/// Task headers as a JSON object.
-#[derive(Default)]
-struct Headers<'a>(&'a [Header]);
-
-impl Serialize for Headers<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_map(self.0.iter().map(|it| (&it.key, &it.value)))
-    }
-}
 
 /// A response that jobs are appended to.
 #[derive(Default)]
@@ -140,8 +84,10 @@ impl<'jobs> MemberWriter<Variables<'jobs>> for Members<'_, 'jobs> {
 
 #[cfg(test)]
 mod tests {
-    use skep_rest_model::jobs::ActivatedJobs;
+    use skep_protocol::Header;
+    use skep_rest_model::jobs::{ActivatedJob, ActivatedJobs};
 
+    use super::super::job_records::Headers;
     use super::*;
     use crate::error::ErrorKind;
     use crate::json::{Json, MessagePack};

@@ -7,27 +7,24 @@ use axum::response::Response;
 use bytes::Bytes;
 use http::StatusCode;
 use hyper::body::Frame;
-use skep_protocol::{ActivateElement, JobIntent, JobRecord, JobResultRecord};
-use skep_rest_model::jobs::{
-    ActivatedJobs, Activation, Changeset, Completion, ElementToActivate, Failure, JobResult,
-    ThrownError, Update,
-};
+use skep_protocol::JobIntent;
+use skep_rest_model::jobs::{ActivatedJobs, Activation, Completion, Failure, ThrownError, Update};
 use skep_rest_model::statistics::JobTotals;
 use skep_view::entity;
 
 use super::job_list::JobList;
+use super::job_records;
 use super::search::search;
 use super::statistics;
 use super::statistics::report;
 use crate::backend::Delivery;
-use crate::error::{GatewayError, Result};
+use crate::error::Result;
 use crate::limits::JOBS_ANSWER_BYTES_MAX;
 use crate::service::activation::ActivationRequest;
 use crate::service::query::statistics::reports;
 use crate::service::{Call, Dispatched, Operation as Op, validate};
 use crate::transport::http::{
-    Body, OptionalBody, PathKey, Problem, Route, Schema, Searchable, document, json_response,
-    precondition, route, scoped, variables,
+    Body, OptionalBody, PathKey, Problem, Route, Schema, Searchable, json_response, route, scoped,
 };
 
 #[rustfmt::skip]
@@ -133,18 +130,7 @@ pub(super) fn dispatch_completion(
     request: Completion,
     transcoded: Option<Bytes>,
 ) -> Dispatched {
-    let record = || {
-        validate::business_id(request.business_id.as_deref())?;
-        Ok(JobRecord {
-            business_id: request.business_id.unwrap_or_default(),
-            variables: variables(transcoded, request.variables.as_deref())?,
-            result: request.result.map(job_result).transpose()?.flatten(),
-            precondition: precondition(request.expected_variables.as_deref())?,
-            lease_token: request.job_lease_token.unwrap_or_default(),
-            ..JobRecord::default()
-        })
-    };
-    call.change_job(job_key, 0, JobIntent::Complete, record())
+    call.change_job(job_key, 0, JobIntent::Complete, job_records::completion(request, transcoded))
 }
 
 /// The response to a command on a job.
@@ -157,17 +143,7 @@ async fn fail(
     PathKey(job_key): PathKey,
     OptionalBody(request): OptionalBody<Failure>,
 ) -> Result<StatusCode> {
-    let record = || {
-        Ok(JobRecord {
-            variables: document("variables", request.variables.as_deref())?,
-            lease_token: request.job_lease_token.unwrap_or_default(),
-            retries: request.retries.unwrap_or(0),
-            error_message: request.error_message.unwrap_or_default(),
-            retry_back_off_ms: request.retry_back_off.unwrap_or(0),
-            ..JobRecord::default()
-        })
-    };
-    changed(&mut call.change_job(job_key, 0, JobIntent::Fail, record())).await
+    changed(&mut call.change_job(job_key, 0, JobIntent::Fail, job_records::failure(request))).await
 }
 
 async fn throw_error(
@@ -175,39 +151,13 @@ async fn throw_error(
     PathKey(job_key): PathKey,
     Body(request): Body<ThrownError>,
 ) -> Result<StatusCode> {
-    let record = || {
-        validate::name("errorCode", &request.error_code)?;
-        Ok(JobRecord {
-            lease_token: request.job_lease_token.unwrap_or_default(),
-            variables: document("variables", request.variables.as_deref())?,
-            error_code: request.error_code,
-            error_message: request.error_message.unwrap_or_default(),
-            ..JobRecord::default()
-        })
-    };
-    changed(&mut call.change_job(job_key, 0, JobIntent::ThrowError, record())).await
-}
-
-/// The record of the update.
-pub(super) fn job_update(changeset: Changeset) -> Result<JobRecord> {
-    let Changeset { retries, timeout, priority } = changeset;
-    if retries.is_none() && timeout.is_none() && priority.is_none() {
-        return Err(GatewayError::invalid(
-            "Expected at least one of [retries, timeout, priority] in the changeset, but found none",
-        ));
-    }
-    if let Some(retries) = retries {
-        validate::positive("retries", i64::from(retries))?;
-    }
-    Ok(JobRecord {
-        retries: retries.unwrap_or(0),
-        changes_retries: retries.is_some(),
-        timeout_ms: timeout.unwrap_or(0),
-        changes_timeout: timeout.is_some(),
-        priority: priority.unwrap_or(0),
-        changes_priority: priority.is_some(),
-        ..JobRecord::default()
-    })
+    changed(&mut call.change_job(
+        job_key,
+        0,
+        JobIntent::ThrowError,
+        job_records::thrown_error(request),
+    ))
+    .await
 }
 
 async fn update(
@@ -215,32 +165,12 @@ async fn update(
     PathKey(job_key): PathKey,
     Body(request): Body<Update>,
 ) -> Result<StatusCode> {
-    let record = || {
-        let lease_token = request.job_lease_token.unwrap_or_default();
-        Ok(JobRecord { lease_token, ..job_update(request.changeset)? })
-    };
     let reference = request.operation_reference.0;
-    changed(&mut call.change_job(job_key, reference, JobIntent::Update, record())).await
-}
-
-fn job_result(result: JobResult) -> Result<Option<Box<JobResultRecord>>> {
-    let elements = result.activate_elements.unwrap_or_default().into_iter();
-    crate::service::command::JobResult {
-        kind: result.r#type.unwrap_or_default(),
-        denied: result.denied.unwrap_or_default(),
-        denied_reason: result.denied_reason.unwrap_or_default(),
-        corrections: result.corrections.unwrap_or_default(),
-        activate_elements: elements.map(element_to_activate).collect::<Result<_, _>>()?,
-        completion_condition_fulfilled: result
-            .is_completion_condition_fulfilled
-            .unwrap_or_default(),
-        cancel_remaining_instances: result.is_cancel_remaining_instances.unwrap_or_default(),
-    }
-    .record()
-}
-
-pub(super) fn element_to_activate(element: ElementToActivate) -> Result<ActivateElement> {
-    validate::name("elementId", &element.element_id)?;
-    let variables = document("the variables of an element", element.variables.as_deref())?;
-    Ok(ActivateElement { element_id: element.element_id, variables })
+    changed(&mut call.change_job(
+        job_key,
+        reference,
+        JobIntent::Update,
+        job_records::update(request),
+    ))
+    .await
 }

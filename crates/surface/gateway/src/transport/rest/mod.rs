@@ -30,6 +30,7 @@ mod incidents;
 mod instances;
 mod job_limits;
 mod job_list;
+mod job_records;
 mod jobs;
 mod messages;
 mod modification;
