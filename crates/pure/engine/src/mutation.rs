@@ -1,5 +1,5 @@
-//! Deliberate mistakes, of which one at a time is made: the test of the simulator's checkers, and of
-//! the experiments that are shipped.
+//! Mutation testing: deliberate bugs, enabled one at a time, that test the simulator's checkers and the shipped
+//! experiments.
 //!
 //! Compiled with the feature `mutation` only, which nothing but the simulator and the broken build of
 //! the binary turn on.

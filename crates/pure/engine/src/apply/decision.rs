@@ -1,5 +1,4 @@
-//! DECISION and DECISION_REQUIREMENTS. Every write is an upsert: the same event applied twice leaves
-//! the state of once.
+//! DECISION and DECISION_REQUIREMENTS. Every write is an upsert, so applying an event is idempotent.
 
 use skep_protocol::{
     DecisionIntent, DecisionRecord, DecisionRequirementsIntent, DecisionRequirementsRecord, Key,

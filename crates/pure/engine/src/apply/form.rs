@@ -1,4 +1,4 @@
-//! FORM and RESOURCE. Every write is an upsert: the same event applied twice leaves the state of once.
+//! FORM and RESOURCE. Every write is an upsert, so applying an event is idempotent.
 
 use skep_protocol::{DeployedResourceRecord, FormIntent, FormRecord, Key, ResourceIntent};
 

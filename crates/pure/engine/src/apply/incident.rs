@@ -24,7 +24,7 @@ pub(crate) fn apply(
                 return;
             }
             state.incidents_by_job.insert(value.job_key, key);
-            // A job with an incident is handed to nobody.
+            // A job with an incident is not activatable.
             if state.jobs.expect(&value.job_key).is(JobState::Activatable) {
                 super::job::change(state, value.job_key, JobState::Failed, |_| {});
             }

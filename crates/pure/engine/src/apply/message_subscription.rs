@@ -139,7 +139,7 @@ fn remove(state: &mut State, key: Key, value: &MessageSubscriptionRecord) {
     }
 }
 
-/// A request to open it that comes late must not open it again: nobody would close it.
+/// Records a closed subscription, so that a late request cannot reopen and leak it.
 fn remember_closed(state: &mut State, key: Key, value: &MessageSubscriptionRecord) {
     let instance_partition = partition_of(value.process_instance_key);
     if instance_partition == partition_of(key) {

@@ -3,9 +3,9 @@
 //! An applier turns one event into changes of tables. It never decides and never looks at a model: whatever
 //! it needs is in the event or in state. Replay runs the same code.
 //!
-//! An applier says what must hold: that what ends was there, that no counter falls below zero. When it does not
-//! hold, the applier panics, and `engine` takes back the command or stops the replay. Whatever an older engine
-//! may have written, or may come twice, is allowed, and the place says why.
+//! An applier asserts its invariants: a removed row exists, and no counter falls below zero. On a violation it panics,
+//! and `engine` rolls back the command or stops the replay. Events from older engines and possible duplicates are
+//! tolerated, with a comment that gives the reason.
 
 mod agent;
 mod batch_operation;

@@ -1,4 +1,4 @@
-//! PROCESS_INSTANCE SUSPENDED and RESUMED: nobody gets the jobs of the instance meanwhile.
+//! PROCESS_INSTANCE SUSPENDED and RESUMED. The jobs of a suspended instance are not activatable.
 
 use skep_protocol::{Key, ProcessInstanceBatchRecord};
 

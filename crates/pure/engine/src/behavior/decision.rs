@@ -30,13 +30,13 @@ impl<'a> Noted<'a> {
         Self { variables, read: RefCell::default() }
     }
 
-    /// What was read, for the message of an incident.
+    /// The variables that were read, formatted for an incident message.
     pub(crate) fn inputs(&self) -> String {
         let read = self.read.borrow();
         explain::values(read.iter().map(|(name, value)| (name.as_str(), value.clone())))
     }
 
-    /// What was read, as a document.
+    /// The variables that were read, as a document.
     pub(crate) fn document(self) -> Bytes {
         let read: Vec<(String, Bytes)> = self
             .read

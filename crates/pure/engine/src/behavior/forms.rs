@@ -12,11 +12,11 @@ use crate::state::DefinitionKind;
 
 /// The form of a user task.
 pub(crate) enum FoundForm {
-    /// A key that means something to whoever shows it.
+    /// An opaque form key, interpreted by the client that renders the form.
     Key(String),
     /// A deployed one.
     Deployed(Key),
-    /// One that somebody else keeps.
+    /// A reference to an external form.
     External(String),
 }
 
@@ -45,7 +45,7 @@ impl Context<'_> {
         })
     }
 
-    /// What tells a worker of the files that it needs.
+    /// Resolves linked resources into a job header.
     pub(super) fn linked_resources(
         &self,
         linked: &[LinkedResource],

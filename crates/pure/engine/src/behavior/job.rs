@@ -19,14 +19,14 @@ use crate::value::buffers::{rare_list, rare_text};
 /// Job type of job-based user tasks.
 const USER_TASK_JOB_TYPE: &str = skep_bpmn::job_types::USER_TASK;
 
-/// What is evaluated before a job is created.
+/// The properties that are evaluated before a job is created.
 pub(crate) struct JobProperties {
     job_type: String,
     retries: i32,
     pub(crate) headers: Vec<Header>,
     priority: i32,
     pub(crate) kind: JobKind,
-    /// What its listener listens to, and which of the listeners to that it is.
+    /// The listener's event type, and its index among the listeners of that type.
     pub(crate) listener: (ListenerEvent, u32),
 }
 

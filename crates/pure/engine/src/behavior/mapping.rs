@@ -1,8 +1,8 @@
 //! Input and output mappings.
 //!
-//! They are evaluated one by one, in the order of the model. Each reads the variables of its element with
-//! what the mappings before it made laid over them, and nothing is written before all are evaluated. What
-//! is written are the mapped variables and entries, never what else the element sees of them.
+//! They are evaluated sequentially, in model order. Each reads its element's variables, overlaid with the results of
+//! earlier mappings. Nothing is written until all are evaluated. Only the mapped variables and entries are written,
+//! never the other entries that are visible to the element.
 
 use std::sync::Arc;
 
@@ -89,8 +89,8 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Evaluates output mappings on the element's scope and merges the results from the scope around it
-    /// outward. A nested target changes its entry of the variable that is found there, and nothing else.
+    /// Evaluates output mappings in the element's scope, and propagates the results starting at its flow scope. A
+    /// nested target updates only its own entry of the variable that is visible there.
     pub(crate) fn map_outputs(
         &mut self,
         mappings: &[Mapping],
@@ -199,7 +199,7 @@ fn may_have_references(mapping: &Mapping, earlier: &[SecretField]) -> bool {
     secrets::reads_root(feel) || earlier.iter().flat_map(|it| &it.path).any(is_read)
 }
 
-/// What all mappings give, as one context.
+/// Evaluates all mappings into one context.
 fn evaluate_mappings<'a>(
     mappings: &'a [Mapping],
     scope: &ScopeVariables<'_>,
@@ -213,17 +213,17 @@ fn evaluate_mappings<'a>(
     Ok(mapped)
 }
 
-/// What mappings make of a variable.
+/// The name and final value of a mapped variable.
 fn result(name: &str, mapped: &Mapped<'_>, outside: Option<Bytes>) -> Outcome<(String, Bytes)> {
     let value = mapped.put_into(outside);
     variables::check_depth(name, &value, ErrorType::IoMappingError)?;
     Ok((name.to_owned(), value))
 }
 
-/// What one mapping reads.
+/// The variables that are visible to one mapping.
 struct Seen<'a, 'b> {
     scope: &'a ScopeVariables<'a>,
-    /// What the mappings before it made.
+    /// The results of earlier mappings.
     mapped: &'a Mapped<'b>,
     target: &'a [Arc<str>],
 }

@@ -7,7 +7,7 @@ use crate::limits::PATH_CALLS_MAX;
 use crate::state::State;
 
 impl Context<'_> {
-    /// What is around an element instance that begins, when its record has to say it.
+    /// The ancestor path of a new element instance, if its record must carry one.
     pub(crate) fn path_of_new(
         &mut self,
         record: &ProcessInstanceRecord,
@@ -32,7 +32,7 @@ impl Context<'_> {
         Some(Box::new(PathRecord { calls, scope_keys }))
     }
 
-    /// What is around an element instance, however many instances call each other.
+    /// The ancestor path of an element instance, at any call depth.
     pub(super) fn path_to(&mut self, key: Key) -> Option<Box<PathRecord>> {
         let record = self.state.element_instances.get(&key)?.record;
         let caller = self.state.caller_of(&record);

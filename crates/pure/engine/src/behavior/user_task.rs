@@ -222,7 +222,7 @@ impl Context<'_> {
             if !result.corrected_attributes.is_empty() {
                 let mut next = task.next.unwrap_or_else(|| task.record.clone());
                 correct(&mut next, result);
-                // What is as it was before all of this has not changed, whoever changed it meanwhile.
+                // An attribute that is back at its original value does not count as changed.
                 let (changed, before) = (std::mem::take(&mut next.changed_attributes), task.record);
                 next.changed_attributes =
                     changed.into_iter().filter(|name| !agree(name, &next, &before)).collect();
@@ -240,7 +240,7 @@ impl Context<'_> {
         }
     }
 
-    /// Its listeners allow the variables that somebody sets on a task.
+    /// Applies a variable update that the task's listeners have accepted.
     fn set_document(
         &mut self,
         key: Key,
@@ -374,7 +374,7 @@ impl Context<'_> {
     }
 }
 
-/// What a listener's worker sees of the task, as headers.
+/// The user task's attributes as headers of a task listener job.
 pub(crate) fn seen_by_listener(task: &UserTaskRecord) -> Vec<skep_protocol::Header> {
     let number = |number: u64| if number == 0 { String::new() } else { number.to_string() };
     let all = [
@@ -410,7 +410,7 @@ fn correct(task: &mut UserTaskRecord, result: &JobResultRecord) {
     );
 }
 
-/// Whether the dates that somebody gives a task can be read; an empty one clears.
+/// Validates the due date and the follow-up date. An empty string clears a date.
 pub(crate) fn check_dates(due_date: &str, follow_up_date: &str) -> Result<(), String> {
     for (what, text) in [("due date", due_date), ("follow-up date", follow_up_date)] {
         if !text.is_empty()

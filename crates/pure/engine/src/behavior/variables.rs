@@ -1,4 +1,4 @@
-//! Writes variables: to one scope, or merged outward.
+//! Writes variables: locally to one scope, or with propagation to its ancestors.
 
 use std::ops::ControlFlow;
 
@@ -100,7 +100,7 @@ fn has_distinct_names(entries: &[(String, Bytes)]) -> bool {
     hashes.is_sorted_by(|one, next| one < next)
 }
 
-/// What a scope has under the name of a value that is to be written.
+/// The result of comparing a new value with the scope's variable of the same name.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Existing {
     Missing,
@@ -120,8 +120,8 @@ impl Existing {
     }
 }
 
-/// What a scope has for each entry, from one scan. `None` where a lookup for each is better: for few entries, a scope
-/// with many or large other variables, or a name that occurs twice.
+/// Compares all entries with a scope's variables in one scan. `None` if point lookups are better: for few entries, a
+/// scope with many or large other variables, or a duplicate name.
 fn scan_for(state: &State, scope_key: Key, entries: &[(String, Bytes)]) -> Option<Vec<Existing>> {
     let is_in_memory = || state.variables.is_above_backing(&(scope_key, Name::default()));
     if entries.len() < VARIABLES_SCANNED_MIN
@@ -204,8 +204,8 @@ impl Context<'_> {
         self.event_with(key, |strings| scope.event(intent, name, value, strings));
     }
 
-    /// Merges a document outward: each entry goes to the first scope that has the name, be it with the same
-    /// value; what is left goes to the root.
+    /// Propagates variables: each goes to the nearest scope that defines its name, even with an equal value. The rest
+    /// go to the root scope.
     pub(crate) fn merge(&mut self, scope_key: Key, mut entries: Vec<(String, Bytes)>) {
         let scopes = self.state.scopes(scope_key);
         let Some((root, inner)) = scopes.split_last() else { return };

@@ -14,8 +14,8 @@ use crate::context::receivers::head;
 use crate::limits::{ACKNOWLEDGED_MAX, DISTRIBUTION_SKIPPED_PAUSE_MS};
 use crate::state::{Rows, State};
 
-/// A receiver has everything up to a distribution: more may follow; when all receivers have one,
-/// whoever waits hears of it.
+/// Handles a cumulative acknowledgement, after which more distributions may be sent. Once all receivers have
+/// acknowledged a distribution, the waiting client gets its response.
 pub(crate) fn acknowledge(
     context: &mut Context<'_>,
     command: &Command,

@@ -1,4 +1,4 @@
-//! PROCESS_INSTANCE_BATCH CONTINUE: takes up steps that did not fit an earlier slice.
+//! PROCESS_INSTANCE_BATCH CONTINUE: resumes steps that did not fit an earlier slice.
 
 use skep_protocol::{Command, ElementType, Key, NO_KEY, Payload, ProcessInstanceBatchIntent};
 

@@ -1,5 +1,5 @@
-//! BATCH_OPERATION: the same command for many process instances or incidents. Every partition works through those of its
-//! own keys, some at a time, and remembers what became of each.
+//! BATCH_OPERATION: the same command for many process instances or incidents. Each partition processes the items whose
+//! keys it owns, in chunks, and stores the result of each.
 
 use std::collections::BTreeSet;
 
@@ -247,7 +247,7 @@ fn resolve_all(
     refused
 }
 
-/// Retries that a job without any gets: whoever resolves many incidents does not name their jobs.
+/// Retries for a job that has none left: a batch resolution of incidents does not name their jobs.
 const RETRIES: i32 = 1;
 
 fn resolve(
@@ -282,7 +282,7 @@ fn next_items(context: &Context<'_>, key: Key, operation: &BatchOperation) -> Ve
     context.state.batch_operation_items.between(from, to).take(count).map(|(_, item), _| *item)
 }
 
-/// What the records about an operation that goes on say.
+/// The progress record of a running batch operation.
 fn progress(operation: &BatchOperation, error_message: String) -> BatchOperationRecord {
     BatchOperationRecord {
         batch_operation_key: operation.record.batch_operation_key,

@@ -1,7 +1,7 @@
 //! PROCESS_INSTANCE_BUSINESS_ID: an instance that began without a business id gets one.
 //!
-//! An assigned id is a name, and no lock: only creation keeps an id to one active instance, on the partition that the id
-//! belongs to.
+//! An assigned id is not a lock. Only creation enforces uniqueness among active instances, on the partition that owns
+//! the id.
 
 use skep_protocol::{
     Command, Key, NO_KEY, Payload, ProcessInstanceBusinessIdIntent,

@@ -1,10 +1,9 @@
-//! CHECKPOINT CREATE: this partition's place in a cut through all partitions, for backups.
+//! CHECKPOINT CREATE: this partition's position in a consistent cut of all partitions, for backups.
 //!
-//! Commands between partitions carry the last checkpoint of their sender. Who receives one with a
-//! checkpoint that it does not have makes it first ([`crate::Engine::checkpoint_before`]), so a cut
-//! never has the receipt of a command without its sending. The other way round is harmless: what
-//! was sent and not received before the cut is unanswered in the sender's state, and sent again.
-//! A checkpoint that is there already, or an older one, is ignored: the answer names the last one.
+//! An inter-partition command carries its sender's last checkpoint. A receiver that lacks it creates it first
+//! ([`crate::Engine::checkpoint_before`]), so a cut never contains a receive without its send. The reverse is harmless:
+//! a command in flight at the cut is unacknowledged in the sender's state, and is retried. A duplicate or older
+//! checkpoint is ignored, and the response names the latest one.
 
 use skep_protocol::{CheckpointIntent, CheckpointRecord, Command, NO_KEY, Payload};
 

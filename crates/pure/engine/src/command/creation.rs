@@ -35,7 +35,7 @@ pub(super) fn create(
              created instance '{}'",
             command.operation_reference, created.process_instance_key
         );
-        // The result of an instance that ended is not kept: nobody may wait for it.
+        // The result of an ended instance is not stored, so it cannot be awaited.
         let is_awaited = intent == Intent::CreateWithAwaitingResult;
         if !is_awaited || context.state.element_instances.contains(&created.process_instance_key) {
             answer(context, intent, value, created);

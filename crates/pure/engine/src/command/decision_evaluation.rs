@@ -1,5 +1,4 @@
-//! DECISION_EVALUATION EVALUATE: a decision for a client. That the evaluation fails is an answer, not
-//! a refusal.
+//! DECISION_EVALUATION EVALUATE: evaluates a decision for a client. A failed evaluation is a response, not a rejection.
 
 use bytes::Bytes;
 use skep_feel::{Context as FeelContext, Value, Variables};

@@ -35,7 +35,7 @@ pub(super) fn resolve(
     }
     let step = Step::decode(incident.retry_step.clone());
     if step.is_none() && !incident.retry_step.is_empty() {
-        // Without the incident nobody would know that the instance stands still.
+        // Keep the incident: it is the only sign that the instance is blocked.
         let reason = format!(
             "Expected to resolve incident with key '{key}', but the step to retry cannot be read: a newer release \
              wrote it, or the state is corrupt. The incident remains active. Resolve it with the newer release, \

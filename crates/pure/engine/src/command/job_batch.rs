@@ -1,4 +1,4 @@
-//! JOB_BATCH ACTIVATE: hands jobs of a type to a worker.
+//! JOB_BATCH ACTIVATE: activates jobs of one type for a worker.
 
 use bytes::Bytes;
 use skep_protocol::{

@@ -1,4 +1,4 @@
-//! MESSAGE_CORRELATION CORRELATE: publishes without buffering and answers who took it.
+//! MESSAGE_CORRELATION CORRELATE: publishes without buffering, and responds with the correlated instance.
 
 use skep_protocol::{
     Key, MessageCorrelationIntent, MessageCorrelationRecord, MessageRecord, Payload, Rejection,
@@ -84,7 +84,7 @@ pub(super) fn answer_correlation(
     context.accept_request(request, message_key, payload);
 }
 
-/// Tells whoever awaits a message that nothing took it, unless one of its claims may still start an instance.
+/// Rejects the pending request of an uncorrelated message, unless one of its claims may still start an instance.
 pub(super) fn reject_correlation(
     context: &mut Context<'_>,
     message_key: Key,

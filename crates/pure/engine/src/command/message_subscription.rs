@@ -1,4 +1,4 @@
-//! MESSAGE_SUBSCRIPTION commands: what the instance's side asks of the message's side.
+//! MESSAGE_SUBSCRIPTION commands: from the process instance's partition to the message's partition.
 
 use skep_protocol::key::partition_of;
 use skep_protocol::{

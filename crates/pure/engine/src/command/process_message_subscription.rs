@@ -1,4 +1,4 @@
-//! PROCESS_MESSAGE_SUBSCRIPTION commands: what the message's side tells the instance's side.
+//! PROCESS_MESSAGE_SUBSCRIPTION commands: from the message's partition to the process instance's partition.
 
 use skep_protocol::key::partition_of_correlation_key;
 use skep_protocol::{
@@ -88,8 +88,8 @@ fn migration_confirmed(
     context.event(key, Payload::ProcessMessageSubscription(intent, row.record.into_owned()));
 }
 
-/// The message's side has a subscription that is not here: nobody else would close it there, so that
-/// is remembered and asked for until it is done.
+/// Closes an orphaned subscription on the message's partition. The deletion is stored, and retried until it is
+/// acknowledged.
 fn close_again(context: &mut Context<'_>, value: &ProcessMessageSubscriptionRecord) {
     let id = (value.element_instance_key, value.message_name.clone());
     if !context.state.process_message_subscriptions.contains(&id) {

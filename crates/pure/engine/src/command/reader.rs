@@ -1,5 +1,5 @@
-//! READER ACKNOWLEDGE: a reader of the log that runs on leaders needs nothing before this place any more.
-//! As state of the partition its place is known to the next leader, and in backups.
+//! READER ACKNOWLEDGE: a log reader that runs on leaders no longer needs the records before this position. The position
+//! is partition state, so it survives a leader change and is included in backups.
 
 use skep_protocol::{NO_KEY, Payload, ReaderIntent, ReaderRecord};
 

@@ -1,6 +1,5 @@
-//! RESOURCE_DELETION DELETE: a process definition gets no new instances and is gone when its last one
-//! ended; a decision requirements graph is gone at once, with its
-//! decisions, and so are forms and other files.
+//! RESOURCE_DELETION DELETE: a process definition accepts no new instances, and is deleted when its last one ends.
+//! Decision requirements graphs with their decisions, forms and other resources are deleted immediately.
 
 use skep_protocol::key::partition_of;
 use skep_protocol::{

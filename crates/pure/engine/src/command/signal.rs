@@ -1,4 +1,4 @@
-//! SIGNAL BROADCAST: all partitions get it from the one where it came in.
+//! SIGNAL BROADCAST: the receiving partition distributes the signal to all others.
 
 use skep_protocol::{Command, NO_KEY, Payload, SignalIntent, SignalRecord};
 

@@ -1,5 +1,5 @@
-//! PROCESS_INSTANCE SUSPEND and RESUME. Nothing begins in a suspended instance: its jobs are not handed out, and what
-//! happens to it waits until it goes on. It can be changed and cancelled meanwhile.
+//! PROCESS_INSTANCE SUSPEND and RESUME. A suspended instance activates no elements: its jobs are not activatable, and
+//! its steps are held until it resumes. It can still be modified and cancelled.
 
 use skep_protocol::{Command, Payload, ProcessInstanceIntent};
 

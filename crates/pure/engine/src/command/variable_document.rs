@@ -62,7 +62,7 @@ fn user_task_to_ask(context: &Context<'_>, scope_key: Key) -> Result<Option<User
     if task.is(UserTaskState::Created) {
         return Ok(Some(task));
     }
-    // What stopped it may need other variables to go on.
+    // Resolving its incident may require a variable update.
     let is_stopped = context.state.incidents_by_element.contains(&scope_key)
         || context.state.incidents_by_job.contains(&job_key);
     if is_stopped {

@@ -64,7 +64,7 @@ pub enum Effect {
         /// Job type.
         job_type: String,
     },
-    /// A distribution was not acknowledged in time and is sent again, which somebody should log.
+    /// A distribution timed out and is retried. The caller should log this.
     DistributionRetried {
         /// Receiver.
         partition: PartitionId,
@@ -120,6 +120,6 @@ pub struct ActivatedJob {
     pub job: JobRecord,
     /// Variables visible to it, a MessagePack map.
     pub variables: Bytes,
-    /// What the job of a task listener is about: the user task as it will be.
+    /// For a task listener job: the user task with the pending change applied.
     pub user_task: Option<Box<UserTaskRecord>>,
 }

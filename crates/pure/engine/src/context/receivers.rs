@@ -284,8 +284,8 @@ impl Receivers {
         (ANSWER_WAIT_MS / 2 + 3 * slowest_ms).clamp(ANSWER_WAIT_MS, ANSWER_WAIT_MAX_MS)
     }
 
-    /// What a command did was undone: its keys will be given out again, and what it took as
-    /// acknowledged is pending.
+    /// Repairs the delivery state after a rollback: the command's keys will be reused, and the distributions that it
+    /// marked as acknowledged are pending again.
     pub(crate) fn forget_undone(&mut self, state: &State) {
         for (partition, receiver) in &mut self.by_partition {
             let is_undone = |entry: &mut (Key, usize)| {

@@ -79,7 +79,7 @@ impl Context<'_> {
     /// Adds the encoded steps of a batch to those of this command.
     pub(crate) fn queue_steps(&mut self, key: Key, steps: Vec<bytes::Bytes>) {
         for step in steps {
-            // Without it the instance would stand still and nobody would know: the failure becomes its incident.
+            // Dropping the step would block the instance silently. The panic becomes an incident.
             let queued = Queued::decode(step).unwrap_or_else(|| {
             panic!("a step of batch {key} cannot be read: the state is corrupt, or a newer release wrote it")
         });

@@ -1,4 +1,4 @@
-//! Checkpoints of state: frozen, written by somebody else, and then read from the store.
+//! State checkpoints: changes are frozen, written by the caller, and then read from the store.
 
 use std::sync::Arc;
 
@@ -42,8 +42,7 @@ impl Engine {
         Ok(())
     }
 
-    /// The checkpoint that was begun could not be written, and nobody will: what it held is part of the
-    /// next one, without what has gone since.
+    /// Aborts a checkpoint that could not be written. Its changes go into the next one, except for rows deleted since.
     pub fn abandon_checkpoint(&mut self) {
         if let Some(checkpoint) = self.checkpoint.take() {
             drop(checkpoint);

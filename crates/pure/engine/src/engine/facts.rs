@@ -14,7 +14,7 @@ use crate::state::{BackingError, JobQueue, RowVisitor, StateDigest, WrittenVisit
 pub const READER_VALUE_PREFIX: &str = "~";
 
 impl Engine {
-    /// What other partitions have not acknowledged, ascending by partition; empty when all is well.
+    /// Unacknowledged distributions, ascending by partition; normally empty.
     #[must_use]
     pub fn pending_distributions(&self) -> Vec<PendingDistributions> {
         pending_distributions::pending(
@@ -54,15 +54,14 @@ impl Engine {
         self.partition.state.meta.last_position
     }
 
-    /// What a command is about that was not processed yet: the same as [`crate::subject`] says of its
-    /// records.
+    /// The subject of an unprocessed command. It equals [`crate::subject`] of the command's records.
     #[must_use]
     pub fn subject_of(&self, command: &Command) -> Option<String> {
         subject::subject_of(&self.partition.state, command)
     }
 
-    /// What has to be processed, in an outcome of its own, before a command of another partition:
-    /// the checkpoint that its sender made before it sent it. Without it the command is refused.
+    /// The checkpoint command to process, in its own outcome, before a command from another partition. It creates the
+    /// checkpoint that the sender had at send time. Without it the command is rejected.
     #[must_use]
     pub fn checkpoint_before(&self, command: &Command) -> Option<Command> {
         command::checkpoint::before(self.partition.state.meta.checkpoint_id, command)

@@ -6,7 +6,7 @@ use crate::context::receivers::{Receivers, count_pending, head};
 use crate::limits::PENDING_COUNTED_MAX;
 use crate::state::State;
 
-/// What one partition has not acknowledged.
+/// The distributions that one partition has not acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PendingDistributions {
     /// The partition.
@@ -23,7 +23,7 @@ pub struct PendingDistributions {
     pub value_type: &'static str,
     /// Intent of its command.
     pub intent: &'static str,
-    /// Nobody waits for the partition: it did not answer in time, or cannot be reached.
+    /// The partition has timed out or is unreachable, so responses do not wait for it.
     pub away: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Records that were committed before: followers and restarts apply them and never decide.
+//! Replay: followers and restarting nodes apply committed records without processing commands.
 
 use std::borrow::Borrow;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -1,5 +1,5 @@
-//! Ad-hoc sub-processes: what runs inside is chosen by an expression, a worker or a client. Each choice is a path with a
-//! scope of its own.
+//! Ad-hoc sub-processes: an expression, a worker or a client selects the elements to activate. Each activation is a
+//! path with its own scope.
 
 use bytes::Bytes;
 use skep_bpmn::model::{AdHocSubProcess, Collected, ElementIndex};
@@ -19,7 +19,7 @@ use crate::model::problem::{Outcome, Problem};
 use crate::state::State;
 use crate::state::step::Step;
 
-/// Variable of a worker that chooses: what it can choose from.
+/// The variable that lists the activatable elements for the job worker.
 const ELEMENTS: &str = "adHocSubProcessElements";
 
 impl Context<'_> {
@@ -60,7 +60,7 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// A worker chooses from the elements that there are since a migration.
+    /// Refreshes the worker's list of activatable elements after a migration.
     pub(crate) fn renew_choice(&mut self, current: &Current) {
         let knows = self.state.variable(current.key, ELEMENTS).is_some();
         if knows && let Ok(ad_hoc) = ad_hoc_of(current) {
@@ -166,7 +166,7 @@ impl Context<'_> {
         if is_enough {
             self.end_ad_hoc(&around, ad_hoc.cancel_remaining_instances);
         } else if let Some(mut properties) = properties {
-            // What the worker knows is not so any more: it is asked anew.
+            // The worker's job is stale: replace it.
             properties.kind = JobKind::AdHocSubProcess;
             self.cancel_job(around.instance.job_key);
             self.create_job(ad_hoc_key, &around.instance, properties);
@@ -217,7 +217,7 @@ impl Context<'_> {
         );
     }
 
-    /// It is done: it completes when nothing runs in it any more.
+    /// Marks the sub-process as done. It completes once it has no active children.
     fn end_ad_hoc(&mut self, current: &Current, cancel_remaining_instances: bool) {
         let record = AdHocSubProcessInstructionRecord {
             ad_hoc_sub_process_instance_key: current.key,
@@ -264,7 +264,7 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// What a worker decided about its ad-hoc sub-process.
+    /// Applies the job result of an ad-hoc sub-process.
     pub(crate) fn ad_hoc_decided(&mut self, key: Key, result: &JobResultRecord, seen: &Bytes) {
         self.set_local_all(key, variables::entries(seen).unwrap_or_default());
         let Ok(current) = self.current(key) else { return };

@@ -93,7 +93,7 @@ impl Context<'_> {
     ) {
         let Ok(mut scope) = self.current(room) else { return };
         if !scope.instance.runs() {
-            // What began in it before has ended it, as a terminate event does.
+            // An earlier activation, such as a terminate end event, has ended the scope.
             return;
         }
         let element = definition.process.element(index);

@@ -47,7 +47,7 @@ impl Slice {
             if sought.is_some() && !id.ends_with(AD_HOC_PATH) {
                 continue;
             }
-            // What was done in a sub-process is undone beside it, also when it has a handler of its own.
+            // Activities inside a sub-process are compensated along with it, even if it has its own handler.
             // Handlers inside see the variables of all ended scopes around them; inner ones hide outer ones.
             let mut inside: BTreeMap<_, _> =
                 variables::entries(seen).unwrap_or_default().into_iter().collect();

@@ -12,7 +12,7 @@ use crate::context::Context;
 use crate::model::definitions::Definition;
 use crate::model::start_events::none_start;
 
-/// What a new instance starts with.
+/// The parameters of a new process instance.
 #[derive(Default)]
 pub(crate) struct NewInstance {
     /// Root variables.

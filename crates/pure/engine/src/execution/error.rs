@@ -18,7 +18,7 @@ pub(crate) struct Catch {
     pub(crate) interrupting: bool,
 }
 
-/// What is thrown.
+/// A thrown error or escalation, with its code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Thrown<'a> {
     Error(&'a str),
@@ -139,7 +139,7 @@ fn catching(
     for_all.map(|(id, interrupting)| (id.to_owned(), interrupting))
 }
 
-/// The problem of an error that nobody catches.
+/// The incident cause for an uncaught error.
 pub(crate) fn unhandled(code: &str, known: &[String]) -> Problem {
     let available = if known.is_empty() {
         "No error events are available in the scope.".to_owned()

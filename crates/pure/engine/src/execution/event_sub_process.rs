@@ -1,4 +1,4 @@
-//! Event sub-processes: they wait as long as the scope around them runs, and begin inside it.
+//! Event sub-processes: subscribed while their flow scope is active, and activated inside it.
 
 use std::sync::Arc;
 

@@ -13,7 +13,7 @@ use crate::state::Lifecycle;
 use crate::state::step::Step;
 use crate::value::buffers::{StringPool, rare_text};
 
-/// What records say of a token on a sequence flow; `value` is that of an element beside it, or of its scope.
+/// The record of a token on a sequence flow. `value` is the record of a sibling element, or of the flow scope.
 pub(crate) fn token(
     process: &Process,
     flow: &SequenceFlow,

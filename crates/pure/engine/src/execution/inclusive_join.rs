@@ -33,7 +33,7 @@ impl Context<'_> {
             if !matches!(element.kind, ElementKind::InclusiveGateway(_)) {
                 continue;
             }
-            // What went on before it may have changed the scope.
+            // An earlier join may have changed the scope.
             let Ok(scope) = self.current(scope_key) else { return };
             if !scope.instance.runs() {
                 return;

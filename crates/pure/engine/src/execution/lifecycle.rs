@@ -107,7 +107,7 @@ impl Context<'_> {
         }
     }
 
-    /// What an element does when its variables are there and its listeners are done.
+    /// Runs the type-specific activation of an element, after its input mappings and start listeners.
     pub(super) fn begin_element(&mut self, current: &Current, element: &Element) -> Outcome {
         match &element.kind {
             ElementKind::StartEvent(_)
@@ -192,7 +192,7 @@ impl Context<'_> {
             return self.finish_ad_hoc_path(&current);
         }
         if waits(&current.element().kind) {
-            // The one of a boundary timer that could not be repeated: nobody waits for it now.
+            // The incident of a boundary timer that failed to repeat is obsolete now.
             self.resolve_incident_of(key);
         }
         self.write(&current, ProcessInstanceIntent::ElementCompleting);
@@ -225,7 +225,7 @@ impl Context<'_> {
         }
     }
 
-    /// Without output mappings, variables of an event go outward from the element itself.
+    /// Without output mappings, an event's variables propagate starting at the element's own scope.
     fn propagate(&mut self, current: &Current, mut entries: Vec<(String, Bytes)>) {
         if entries.is_empty() {
             return;
@@ -330,7 +330,7 @@ impl Context<'_> {
         }
         self.write(&current, ProcessInstanceIntent::ElementTerminating);
         if current.index == ElementIndex::PROCESS && self.state.is_suspended(key) {
-            // Listeners hear of the end before it comes, and nobody can let it go on any more.
+            // Cancel listeners must run before it ends, and a client can no longer resume it.
             self.write(&current, ProcessInstanceIntent::Resumed);
         }
         self.close_waits(key);

@@ -1,4 +1,4 @@
-//! Execution listeners: jobs before an element begins and before it ends, one after the other.
+//! Execution listeners: sequential jobs that run before an element starts and before it ends.
 
 use skep_bpmn::model::{Listener, Listening};
 use skep_protocol::{JobKind, ListenerEvent, NO_KEY};

@@ -13,7 +13,7 @@ use crate::model::start_events::start_messages;
 use crate::state::start_events::RunningInstance;
 use crate::state::{MessageLock, TenantName};
 
-/// What a message found.
+/// The result of correlating a message.
 #[derive(Default)]
 pub(crate) struct Correlated {
     /// Subscriptions that it is on its way to.

@@ -1,6 +1,6 @@
-//! Multi-instance activities. The body is around the instances: it evaluates the collection once, begins an instance for
-//! each item, one at a time or all at once, and gathers what they give. Boundary events are the body's, mappings and
-//! listeners the instances'.
+//! Multi-instance activities. The body is the scope of the inner instances: it evaluates the input collection once,
+//! activates one instance per item, sequentially or in parallel, and collects their outputs. Boundary events belong to
+//! the body; mappings and listeners belong to the instances.
 //!
 //! Instances that have not begun are tokens of the body, so that it completes when none is left.
 
@@ -25,7 +25,7 @@ use crate::model::problem::{Outcome, Problem};
 use crate::state::Rows;
 use crate::state::step::Step;
 
-/// Variable of an instance that has its number, from 1.
+/// The variable that holds an inner instance's 1-based index.
 pub(crate) const LOOP_COUNTER: &str = "loopCounter";
 
 fn marker(current: &Current) -> Outcome<&MultiInstance> {
@@ -66,7 +66,7 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Begins an instance; those behind it follow at once unless they have to wait for it.
+    /// Activates an inner instance. The next ones follow immediately, unless the activity is sequential.
     pub(super) fn next_instance(&mut self, body_key: Key, loop_counter: u32) {
         let Ok(body) = self.current(body_key) else { return };
         let (Some(row), Ok(marker)) = (self.state.multi_instances.get(&body_key), marker(&body))
@@ -199,7 +199,7 @@ impl Context<'_> {
         Some(chunk.slice(item))
     }
 
-    /// Gathers what an instance gives, before it ends. Whether the others are not needed any more.
+    /// Collects an instance's output element before it completes. Returns whether the completion condition holds.
     pub(super) fn collect_output(&mut self, current: &Current, element: &Element) -> Outcome<bool> {
         let Some(marker) = element.multi_instance.as_deref() else { return Ok(false) };
         let body_key = current.flow_scope_key();
@@ -224,7 +224,7 @@ impl Context<'_> {
         }
     }
 
-    /// Asks the completion condition as it is when this instance has ended.
+    /// Evaluates the completion condition, counting this instance as ended.
     fn is_enough(
         &self,
         current: &Current,
@@ -274,7 +274,7 @@ impl Context<'_> {
         Some((name.to_string(), self.outputs_of(body_key, instances)))
     }
 
-    /// What the instances gave, in the order of the collection; null for those that gave nothing.
+    /// The output collection, in input order; null for instances without an output.
     fn outputs_of(&self, body_key: Key, instances: u32) -> Bytes {
         let mut list = Vec::new();
         msgpack::write_array(instances as usize, &mut list);
@@ -291,7 +291,7 @@ impl Context<'_> {
         list.into()
     }
 
-    /// An instance has ended: its body goes on, or ends the others.
+    /// An inner instance has ended: its body continues, or terminates the remaining instances.
     pub(super) fn iteration_ended(&mut self, current: &Current, is_enough: bool) {
         let body_key = current.flow_scope_key();
         if is_enough && let Ok(body) = self.current(body_key) {
@@ -304,8 +304,8 @@ impl Context<'_> {
         }
     }
 
-    /// No instance runs, and some have not begun: the next one of a sequence has its turn. Those that are not in
-    /// sequence follow by themselves.
+    /// Activates the next sequential instance when none is active and some remain. Parallel instances need no such
+    /// trigger.
     pub(super) fn next_in_sequence(&mut self, body_key: Key) {
         let Ok(body) = self.current(body_key) else { return };
         let Some(row) = self.state.multi_instances.get(&body_key) else { return };
@@ -364,7 +364,7 @@ fn null() -> Bytes {
     Bytes::from_static(b"\xc0")
 }
 
-/// The variables of an instance with the numbers of its body.
+/// An inner instance's variables, plus the instance counts of its body.
 struct Counted<'a> {
     scope: ScopeVariables<'a>,
     numbers: [(&'static str, u32); 4],

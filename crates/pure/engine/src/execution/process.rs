@@ -66,7 +66,7 @@ impl Context<'_> {
         Bytes::new()
     }
 
-    /// A process instance ended from outside: whoever called it may be ending too.
+    /// Finishes terminating a process instance. Its call activity may be terminating too.
     pub(super) fn finish_process_termination(&mut self, current: &Current) {
         if !self.forget_compensable(current) || !self.complete_agents(current.key) {
             return self.step(Step::FinishTermination { key: current.key });

@@ -56,7 +56,7 @@ impl Context<'_> {
             match waiting.catch_event_instance_key {
                 NO_KEY if starts => self.start_by_signal(&waiting, variables.clone()),
                 NO_KEY => {}
-                // Whoever is suspended does not hear it.
+                // A suspended instance does not receive the signal.
                 _ if self.state.is_suspended(waiting.process_instance_key) => {}
                 // A step each: there may be any number of them.
                 key => self.step(Step::Trigger {

@@ -19,7 +19,7 @@ impl Context<'_> {
         event: &EventDefinition,
     ) -> Outcome {
         match event {
-            // What a terminate event ends, it ends when it is completed. A link is followed then, too.
+            // Terminate events and link events take effect on completion.
             EventDefinition::None | EventDefinition::Terminate | EventDefinition::Link { .. } => {
                 self.activated_and_completed(current.key, Bytes::new());
                 Ok(())
@@ -58,7 +58,8 @@ impl Context<'_> {
         Ok(code)
     }
 
-    /// Throws an error, and is ended by whoever catches it. Stays ACTIVATING with an incident when nobody does.
+    /// Throws an error; catching it terminates this element. If uncaught, the element stays ACTIVATING with an
+    /// incident.
     fn throw_error_of(&mut self, current: &Current, code: &Value) -> Outcome {
         let code = self.thrown_code(current, code, "error")?;
         if let Err(known) = self.find_catch(current.key, Thrown::Error(&code))? {
@@ -68,7 +69,7 @@ impl Context<'_> {
         self.throw_error(current.key, &code, Bytes::new())
     }
 
-    /// Throws an escalation. It goes on, unless whoever catches it interrupts; also when nobody does.
+    /// Throws an escalation. The element continues, caught or not, unless the catch event is interrupting.
     fn throw_escalation(&mut self, current: &Current, code: &Value) -> Outcome {
         let code = self.thrown_code(current, code, "escalation")?;
         let catch = self.find_catch(current.key, Thrown::Escalation(&code))?.ok();

@@ -54,12 +54,12 @@ pub(crate) fn ad_hoc_of(current: &Current) -> Outcome<&AdHocSubProcess> {
     Err(Problem::internal("the element is no longer an ad-hoc sub-process"))
 }
 
-/// What is collected from a path. The results of event sub-processes are collected only for a worker.
+/// The output definition for a path. The results of event sub-processes are collected only for a worker.
 pub(crate) fn output_of<'a>(ad_hoc: &'a AdHocSubProcess, path: &Current) -> Option<&'a Collected> {
     ad_hoc.output.as_ref().filter(|_| path.is_ad_hoc_path() || ad_hoc.job.is_some())
 }
 
-/// An element inside that nothing leads to.
+/// Finds an activatable child element: one without incoming sequence flows.
 pub(crate) fn activatable(current: &Current, id: &str) -> Option<ElementIndex> {
     let process = &current.definition.process;
     let (index, element) = process.find(id)?;

@@ -107,5 +107,5 @@ pub(crate) struct EventStart<'a> {
     pub(crate) interrupting: bool,
 }
 
-/// What is behind the id of an ad-hoc sub-process in the id of what is around a path inside.
+/// The suffix that turns the id of an ad-hoc sub-process into the id of its inner instances.
 pub(crate) const AD_HOC_PATH: &str = "#innerInstance";

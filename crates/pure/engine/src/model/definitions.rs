@@ -51,7 +51,7 @@ pub(crate) struct Definitions {
     processes: Parsed<Definition>,
     files: Files,
     bytes_max: usize,
-    /// What is parsed of DMN.
+    /// The cache of parsed DMN.
     pub(crate) graphs: DecisionGraphs,
 }
 
@@ -95,8 +95,8 @@ impl Definitions {
     }
 }
 
-/// The files that were parsed last, each with the processes in it that nobody has asked for yet. Those of a
-/// deployment are asked for one after the other; each would parse all of its file again.
+/// Recently parsed files, each with its processes that have not been requested yet. A deployment's processes are
+/// requested one by one; without this cache each would parse its whole file again.
 #[derive(Default)]
 struct Files(VecDeque<(Bytes, BTreeMap<Arc<str>, Process>)>);
 

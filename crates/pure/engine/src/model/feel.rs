@@ -26,7 +26,7 @@ pub(crate) struct Feel<'c> {
     pub(crate) work: &'c Cell<u64>,
 }
 
-/// What an expression gave, with all that the message of a possible incident needs.
+/// The result of an expression, with the details that an incident message needs.
 struct Evaluated<'a> {
     expression: &'a Expression,
     value: Value,

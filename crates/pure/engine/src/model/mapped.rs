@@ -31,8 +31,8 @@ impl From<Value> for Whole {
     }
 }
 
-/// What mappings made of one variable or entry. Recursion ends with the segments of a target, which the
-/// model limits.
+/// The mapping result for one variable or entry. Recursion is bounded by the segments of a target, which the model
+/// limits.
 #[derive(Default)]
 pub(crate) struct Mapped<'a> {
     /// The last mapping of all of it; `None`: only entries are mapped.
@@ -79,7 +79,7 @@ impl<'a> Mapped<'a> {
         inner.beside(rest, name).or_else(|| Some(inner.entry(name)?.over(None)))
     }
 
-    /// What an expression sees: the value with the mapped entries in it.
+    /// The value that expressions read: `value` overlaid with the mapped entries.
     pub(crate) fn over(&self, value: Option<Value>) -> Value {
         let value = self.whole.as_ref().map(|whole| whole.value.clone()).or(value);
         if self.entries.is_empty() {
@@ -96,8 +96,8 @@ impl<'a> Mapped<'a> {
         Value::Context(Context::from(entries))
     }
 
-    /// What is stored: the mapped entries put into a value, whose other entries stay as they are. What is
-    /// no context gives way to one.
+    /// The value to store: the mapped entries merged into `value`, whose other entries are preserved. A value that is
+    /// not a context is replaced by one.
     pub(crate) fn put_into(&self, value: Option<Bytes>) -> Bytes {
         let value = self.whole.as_ref().map(|whole| whole.bytes.clone()).or(value);
         if self.entries.is_empty() {

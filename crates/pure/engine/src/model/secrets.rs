@@ -48,7 +48,7 @@ impl Variables for WithRoot<'_> {
 /// An evaluation in which references become placeholders.
 pub(crate) struct Tracing<'a> {
     pub(crate) scope: &'a ScopeVariables<'a>,
-    /// What the expression reads: the scope, and whatever is laid over it.
+    /// The variables that the expression reads: the scope and any overlay.
     pub(crate) variables: &'a dyn Variables,
     /// The same, with masks in place of the `earlier` references.
     pub(crate) masked: &'a dyn Variables,

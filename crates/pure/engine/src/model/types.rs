@@ -53,7 +53,7 @@ fn event_type(event: &EventDefinition) -> EventType {
     }
 }
 
-/// What records call the event.
+/// Converts a listener's event type from the model to its record form.
 pub(crate) fn event_of(event: Listening) -> ListenerEvent {
     match event {
         Listening::BeforeAll => ListenerEvent::BeforeAll,

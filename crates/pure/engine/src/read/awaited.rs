@@ -14,7 +14,7 @@ use crate::state::State;
 /// Where an instance stands.
 #[derive(Clone, PartialEq, Message)]
 pub struct Awaited {
-    /// The instance; 0 when nobody awaits anything under this number, or it has ended.
+    /// The instance; 0 if no request with this number awaits a result, or the instance has ended.
     #[prost(uint64, tag = "1")]
     pub process_instance_key: Key,
     /// An incident in it, or in an instance that it called.

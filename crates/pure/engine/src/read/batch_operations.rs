@@ -1,4 +1,4 @@
-//! Operations on many process instances, as far as this partition has a part in them.
+//! Queries of this partition's share of batch operations.
 
 use prost::Message;
 use skep_protocol::access::Rights;
@@ -30,10 +30,10 @@ pub struct BatchOperation {
     /// Its key, the same on all partitions.
     #[prost(uint64, tag = "1")]
     pub key: Key,
-    /// What is done.
+    /// The operation type.
     #[prost(enumeration = "BatchOperationType", tag = "2")]
     pub operation_type: i32,
-    /// How far it is, by the name that clients know.
+    /// The state, by its API name.
     #[prost(string, tag = "3")]
     pub state: String,
     /// When it began, epoch milliseconds.

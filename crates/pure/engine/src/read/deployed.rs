@@ -37,7 +37,7 @@ pub(super) fn resource(lookup: &mut Lookup<'_>, key: &Key) -> DeployedResourceRe
         .unwrap_or_default()
 }
 
-/// What people fill in to start a process.
+/// The start form of a process.
 #[derive(Clone, PartialEq, Message)]
 pub struct StartForm {
     /// The process definition; 0 when there is none.

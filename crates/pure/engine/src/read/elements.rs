@@ -1,4 +1,4 @@
-//! Searches in the element instances: where process instances stand.
+//! Searches of element instances.
 
 use prost::Message;
 use skep_protocol::access::Rights;
@@ -53,7 +53,7 @@ pub struct Element {
     /// The instance that a client started and that led to this one.
     #[prost(uint64, tag = "6")]
     pub root_process_instance_key: Key,
-    /// What it waits for.
+    /// Its wait states.
     #[prost(message, repeated, tag = "7")]
     pub waits: Vec<Wait>,
 }

@@ -1,4 +1,4 @@
-//! What an expression gives over the variables that a scope sees.
+//! Evaluates an expression over the variables that are visible in a scope.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,7 +30,7 @@ pub struct Evaluation {
     /// The time, epoch milliseconds.
     #[prost(int64, tag = "4")]
     pub now_ms: i64,
-    /// What random values come from.
+    /// The seed for random values.
     #[prost(uint64, tag = "5")]
     pub random_seed: u64,
     /// The tenant whose cluster variables it sees if it has no scope.
@@ -38,7 +38,7 @@ pub struct Evaluation {
     pub tenant_id: Option<String>,
 }
 
-/// What an [`Evaluation`] gave.
+/// The result of an [`Evaluation`].
 #[derive(Clone, PartialEq, Message)]
 pub struct Evaluated {
     /// Whether the scope is there.
@@ -47,7 +47,7 @@ pub struct Evaluated {
     /// The value as a variable would have it, MessagePack.
     #[prost(bytes = "bytes", tag = "2")]
     pub value: Bytes,
-    /// What made the value, or a part of it, null.
+    /// Warnings that explain why the value, or a part of it, is null.
     #[prost(string, repeated, tag = "3")]
     pub warnings: Vec<String>,
     /// Why there is no value; empty when there is one.

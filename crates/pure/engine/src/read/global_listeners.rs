@@ -1,4 +1,4 @@
-//! Searches in the task listeners of all processes.
+//! Searches of global task listeners.
 
 use prost::Message;
 use skep_protocol::GlobalListenerRecord;

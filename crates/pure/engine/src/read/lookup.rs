@@ -91,10 +91,10 @@ impl<'a> Lookup<'a> {
         definition.map_or_else(|| process_id.to_owned(), |it| it.process.name.to_string())
     }
 
-    /// The instance that a client started and that led to this one.
+    /// The root process instance of this instance's call hierarchy.
     pub(super) fn root_of(&self, noted: Key, process_instance_key: Key) -> Key {
         match noted {
-            // Nobody called it, or it is of a version that did not note it.
+            // It is a root, or was written by a version that did not record the root key.
             NO_KEY => self.state.root_process_instance_key(process_instance_key),
             root => root,
         }

@@ -1,4 +1,4 @@
-//! Pages: what a search gives, and how its rows are chosen while all rows come by.
+//! Pagination: search results, and the top-k selection of their rows during a scan.
 
 use std::fmt::Debug;
 
@@ -9,13 +9,13 @@ use skep_search::{Cell, Row, Search, Value, compare};
 use super::lookup::Lookup;
 use crate::limits::{FOUND_BYTES_MAX, FOUND_ROWS_MAX};
 
-/// A page of what was found.
+/// A page of search results.
 #[derive(Clone, PartialEq, Message)]
 pub struct Page<T: Message + Default + Debug> {
     /// In the order that was asked for.
     #[prost(message, repeated, tag = "1")]
     pub rows: Vec<T>,
-    /// How many fulfil the conditions, as far as they were counted.
+    /// The number of matching rows, as far as they were counted.
     #[prost(uint64, tag = "2")]
     pub total: u64,
     /// There may be more behind the last row.
@@ -23,7 +23,7 @@ pub struct Page<T: Message + Default + Debug> {
     pub more: bool,
 }
 
-/// A page under way: every row that fulfils the conditions is offered to it.
+/// A page builder. Every matching row is offered to it.
 pub(super) struct Draft<T> {
     pub(super) search: Search,
     /// The rows come in the order of the page: a full page is complete.
@@ -56,14 +56,13 @@ impl<T: Row + Message + Default + Debug> Draft<T> {
         }
     }
 
-    /// Somebody knows how many there are.
+    /// Sets a total that is already known, and stops counting.
     pub(super) fn count_is(&mut self, total: u64) {
         self.total = total;
         self.counting = false;
     }
 
-    /// The page begins behind this row, and what is in front of it is of no interest: rows come in the order of
-    /// their keys, and nobody counts them.
+    /// The cursor key that the scan may seek past. Only if rows arrive in key order and are not being counted.
     pub(super) fn begins_behind(&self) -> Option<u64> {
         match self.search.after.first().map(Value::cell) {
             Some(Cell::Number(key)) if self.in_order && !self.counting => Some(key.cast_unsigned()),

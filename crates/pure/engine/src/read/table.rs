@@ -26,10 +26,10 @@ pub(super) trait Entity: Row + Message + Default + Debug + Clone {
     /// Whether a caller with these rights may read a row.
     fn is_readable(stored: &Self::Stored, rights: &Rights) -> bool;
 
-    /// What a field says about the place of a row.
+    /// How a filter on this field narrows the scan.
     fn index_hint(field: i32) -> IndexHint;
 
-    /// What a row holds in a field that is not [`IndexHint::Added`].
+    /// The stored value of a field that is not [`IndexHint::Added`].
     fn stored_cell(key: Key, stored: &Self::Stored, field: i32) -> Cell<'_>;
 
     /// The size of the parts of a stored row that can be large.
@@ -71,7 +71,7 @@ pub(super) trait Entity: Row + Message + Default + Debug + Clone {
     const OF_ELEMENT: Option<fn(Key, &ElementInstance) -> Key> = None;
 }
 
-/// What a field says about the place of a row.
+/// How a filter on a field narrows the scan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum IndexHint {
     /// It is the key of the table.
@@ -80,9 +80,9 @@ pub(super) enum IndexHint {
     Older,
     /// The same, of the process instance.
     Instance,
-    /// Nothing.
+    /// It does not narrow the scan.
     Nothing,
-    /// Nothing: only a complete row has it.
+    /// It does not narrow the scan: only a complete row has it.
     Added,
 }
 

@@ -1,4 +1,4 @@
-//! Searches in what element instances wait for: one row for each thing.
+//! Searches of the wait states of element instances: one row per wait state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,10 +49,10 @@ pub struct WaitState {
     /// The element that goes on, which may be an event at another one.
     #[prost(string, tag = "5")]
     pub element_id: String,
-    /// What that is.
+    /// The element type.
     #[prost(enumeration = "ElementType", tag = "6")]
     pub element_type: i32,
-    /// What is waited for.
+    /// The wait state.
     #[prost(message, required, tag = "7")]
     pub wait: Wait,
     /// Of a condition: new variables matter.
@@ -119,7 +119,7 @@ impl Entity for WaitState {
 
     fn parts(self, lookup: &mut Lookup<'_>) -> Vec<Self> {
         let waits = waits_of(lookup.state, self.element_instance_key).into_iter();
-        // Who called another process waits for nothing that could happen to it.
+        // Waiting for a called process is not a wait state of the call activity itself.
         let waits = waits.filter(|wait| wait.kind() != WaitKind::Process);
         let joins = joins_of(lookup, self.element_instance_key, self.record.process_definition_key);
         let of_wait = |(number, wait): (u32, Wait)| {
@@ -162,7 +162,7 @@ pub struct WaitCount {
     pub instances: u64,
 }
 
-/// Who waits in a process instance, by element.
+/// The wait counts of a process instance, by element.
 #[derive(Clone, PartialEq, Message)]
 pub struct WaitCounts {
     /// By their ids.

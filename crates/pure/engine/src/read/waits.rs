@@ -1,11 +1,11 @@
-//! What element instances wait for.
+//! The wait states of element instances.
 
 use prost::Message;
 use skep_protocol::{JobKind, Key, ListenerEvent, NO_KEY};
 
 use crate::state::{Rows, State};
 
-/// What can be waited for.
+/// The kind of a wait state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
 #[repr(i32)]
 pub enum WaitKind {
@@ -47,7 +47,7 @@ impl WaitKind {
 /// Something that an element instance waits for: that it can go on, or that an event at it happens.
 #[derive(Clone, PartialEq, Message)]
 pub struct Wait {
-    /// What it is.
+    /// The kind of wait state.
     #[prost(enumeration = "WaitKind", tag = "1")]
     pub kind: i32,
     /// The job, user task or called process instance.
@@ -68,10 +68,10 @@ pub struct Wait {
     /// The element that the event belongs to, which may be a boundary event; empty when not known.
     #[prost(string, tag = "7")]
     pub element_id: String,
-    /// What a job is for.
+    /// The job kind.
     #[prost(enumeration = "JobKind", tag = "8")]
     pub job_kind: i32,
-    /// What the listener of a job listens to.
+    /// The event type of a listener job.
     #[prost(enumeration = "ListenerEvent", tag = "9")]
     pub listener_event: i32,
     /// How often a timer still fires; -1 for ever.

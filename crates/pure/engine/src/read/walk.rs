@@ -1,4 +1,4 @@
-//! Ways through the element instances of a process instance, a few at a time.
+//! Incremental traversals of the element instances of a process instance.
 
 use std::collections::VecDeque;
 use std::ops::ControlFlow;

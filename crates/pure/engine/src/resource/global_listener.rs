@@ -8,7 +8,7 @@ use skep_protocol::{
 use super::{Access, Operation, Resource};
 use crate::state::{Rows, State};
 
-/// What a task listener can listen to.
+/// The event types of task listeners.
 const EVENTS: [ListenerEvent; 5] = [
     ListenerEvent::Creating,
     ListenerEvent::Assigning,

@@ -33,7 +33,7 @@ impl Operation {
     }
 }
 
-/// What a client needs for a command.
+/// The authorization that a command requires.
 pub(crate) struct Access<'a> {
     pub(crate) permission: Permission,
     /// The id that the permission must cover; `None` for `*`.

@@ -1,4 +1,4 @@
-//! Where state lies that is not in memory, and how it gets there.
+//! The backing store of the state, and the checkpoints that write to it.
 
 use std::ops::ControlFlow;
 

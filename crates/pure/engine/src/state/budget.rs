@@ -88,7 +88,7 @@ impl RowMeter {
     }
 }
 
-/// What a command has used.
+/// The resource usage of one command.
 pub(crate) struct Budget {
     /// Estimated bytes of its records.
     pub(crate) bytes: usize,

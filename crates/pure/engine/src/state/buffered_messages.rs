@@ -117,7 +117,7 @@ impl State {
         oldest(None).into_iter().chain(with_id).min_by_key(|(key, _)| *key)
     }
 
-    /// Who gets the backlog of a closed subscription. One with the same business id can take all of it.
+    /// The subscription that inherits a closed one's backlog. One with the same business id can take all of it.
     pub(crate) fn successor(
         &self,
         key: Key,

@@ -1,8 +1,8 @@
-//! How many incidents there are of each error type.
+//! Incident counts by error type.
 //!
-//! Derived from the table, so that data of any release has it. After a start the rows are counted in
-//! slices, in the order of their keys; what changes in front of the counting changes the counts at once,
-//! what changes behind it is seen when the counting comes there.
+//! Derived from the table, so they work with data of any release. After a start the rows are scanned in slices, in key
+//! order. A change below the scan's cursor updates the counts immediately; any other is counted when the scan reaches
+//! it.
 
 use std::ops::ControlFlow;
 

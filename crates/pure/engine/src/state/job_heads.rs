@@ -1,6 +1,6 @@
-//! Where activation starts to look for jobs of a type, not to step over all that were activated before.
+//! Cached heads of the job queues, so that activation seeks past the jobs that were already activated.
 //!
-//! No state: readers write down what they found, and whatever is forgotten is found again.
+//! Not part of the state: reads fill the cache, and a missing entry is recomputed.
 
 use std::cell::RefCell;
 

@@ -68,7 +68,7 @@ fn is_deferred(revoked_ms: i64, now_ms: i64) -> bool {
     (0..UNSERVED_PROCESS_DEFERRAL_MS).contains(&now_ms.saturating_sub(revoked_ms))
 }
 
-/// What a job in a pool is counted as.
+/// The stage under which a job is counted in its pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
 pub(crate) enum JobStage {

@@ -1,4 +1,4 @@
-//! Keys of tables: typed in memory, ordered bytes below.
+//! Table keys: typed in memory, order-preserving bytes in the backing store.
 
 use super::Name;
 use std::borrow::Cow;

@@ -278,7 +278,7 @@ macro_rules! tables {
             }
         }
 
-        /// What a table is called in the dump of a state; `meta` for what is in no table.
+        /// The name of a table in a state dump; `meta` for data outside the tables.
         #[must_use]
         pub fn table_name(number: u8) -> &'static str {
             match number {
@@ -437,9 +437,9 @@ tables! {
     71 batch_operation_items: (Key, Key) => BatchOperationItem,
     /// (when the next items are due, operation): those that run.
     72 batch_operations_due: (i64, Key) => (),
-    /// Process instances that somebody suspended.
+    /// Suspended process instances.
     73 suspended_instances: Key => (),
-    /// (process instance, batch): steps that wait until it goes on.
+    /// (process instance, batch): steps that are held until it resumes.
     74 batches_held: (Key, Key) => ProcessInstanceBatchRecord,
     /// Task listeners of all processes, by their ids.
     75 global_listeners: String => GlobalListenerRecord,
@@ -577,7 +577,7 @@ impl State {
         top
     }
 
-    /// Whether somebody suspended a process instance.
+    /// Whether a process instance is suspended.
     pub(crate) fn is_suspended(&self, process_instance_key: Key) -> bool {
         !self.suspended_instances.is_unused()
             && self.suspended_instances.contains(&process_instance_key)

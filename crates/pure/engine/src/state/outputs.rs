@@ -1,27 +1,27 @@
-//! What the instances of a multi-instance activity gave, until it ends.
+//! The output elements of a multi-instance activity, stored until it ends.
 
 use bytes::Bytes;
 use skep_feel::msgpack;
 
 use crate::limits::MULTI_INSTANCE_CHUNK;
 
-/// What some instances of a multi-instance activity gave.
+/// The outputs of one chunk of inner instances.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct Outputs {
     /// Their numbers, from 1.
     #[prost(uint32, repeated, tag = "1")]
     pub(crate) loop_counters: Vec<u32>,
-    /// What each gave, MessagePack.
+    /// The output of each, as MessagePack.
     #[prost(bytes = "bytes", repeated, tag = "2")]
     pub(crate) values: Vec<Bytes>,
-    /// What all of them gave, one behind the other, when all have: what is above was given since.
+    /// All outputs concatenated, once the chunk is full. The fields above then hold later overwrites.
     #[prost(bytes = "bytes", tag = "3")]
     pub(crate) all: Bytes,
 }
 
 impl Outputs {
-    /// An instance gives something, perhaps again because what came then failed. All together are one value, so that
-    /// a long list is put together of few.
+    /// Sets an instance's output, or overwrites it on a retry. A full chunk is compacted into one value, so that a long
+    /// list is built from few parts.
     pub(crate) fn put(&mut self, loop_counter: u32, value: Bytes) {
         let known = self.loop_counters.iter().position(|other| *other == loop_counter);
         match known.and_then(|at| self.values.get_mut(at)) {

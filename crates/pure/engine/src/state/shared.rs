@@ -1,4 +1,4 @@
-//! A part of a row that clones share until one of them changes it.
+//! A copy-on-write part of a row.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;

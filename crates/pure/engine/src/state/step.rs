@@ -1,10 +1,10 @@
 //! Steps: the engine's own follow-up work inside one command.
 //!
-//! Steps run from a queue, never by recursion. What does not fit one slice is encoded into a
-//! PROCESS_INSTANCE_BATCH record and goes on with a later command, so steps name elements by id.
+//! Steps run from a queue, never by recursion. Those that do not fit one slice are encoded into a
+//! PROCESS_INSTANCE_BATCH record and resume in a later command, so steps name elements by id.
 //!
-//! Each step knows how far its path went without waiting: that, and not how much there is to do, tells a
-//! loop that never ends.
+//! Each step carries the length of its path since the last wait state. Infinite loops are detected by that length, not
+//! by the amount of work.
 
 mod encoding;
 
@@ -89,9 +89,9 @@ pub(crate) enum Step {
     Listened {
         /// Element instance.
         key: Key,
-        /// What it listened to, a `ListenerEvent`.
+        /// The listener's event type, a `ListenerEvent`.
         event: i32,
-        /// The next listener to that, from 0.
+        /// The 0-based index of the next listener of that type.
         next: u32,
     },
     /// Begin the next instance of a multi-instance activity.
@@ -122,12 +122,12 @@ pub(crate) enum Step {
     CheckConditions {
         /// Element instance that has the variable, or that began to wait.
         key: Key,
-        /// The variable; empty: all, because somebody began to wait.
+        /// The variable; empty for all variables, after a new subscription.
         name: String,
         /// It is new.
         created: bool,
     },
-    /// Bring a signal to those who wait for it and have not had it yet.
+    /// Deliver a signal to the subscriptions that have not received it yet.
     SpreadSignal {
         /// Its name.
         name: TenantName,

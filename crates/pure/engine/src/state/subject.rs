@@ -9,13 +9,13 @@ use skep_protocol::{Command, Key, Payload, Record};
 
 use super::{State, TenantName};
 
-/// What the records of a command are about: an opaque text.
+/// The subject of a command's records: an opaque string.
 #[must_use]
 pub fn subject(records: &[Record]) -> Option<Cow<'_, str>> {
     records.iter().find_map(|record| named(&record.payload))
 }
 
-/// What a command is about that was not processed yet: the same as [`subject`] says of its records.
+/// The subject of an unprocessed command. It equals [`subject`] of the command's records.
 /// Timers and queued slices belong to their root process.
 pub(crate) fn subject_of(state: &State, command: &Command) -> Option<String> {
     if let Some(name) = named(&command.payload) {

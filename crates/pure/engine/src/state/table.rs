@@ -6,8 +6,8 @@
 //! known not to exist below, so their removal needs no tombstone. That is what keeps short-lived
 //! instances from ever touching the store.
 //!
-//! Writers say what they believe: a row is new, or it is there. A belief that is wrong is a panic, at which
-//! the engine takes back the command or stops the replay. Only [`TypedTable::remove_if_there`] takes what may be gone.
+//! Each write asserts a precondition: the row is new, or it exists. A violation panics, and the engine rolls back the
+//! command or stops the replay. Only [`TypedTable::remove_if_there`] tolerates a missing row.
 
 mod by_key;
 mod by_scope;
@@ -76,7 +76,7 @@ pub(crate) struct TypedTable<K, V, L = Tree<K, V>> {
     backing_last: Option<LastKey<K>>,
     undo: Vec<(K, Option<Slot<V>>)>,
     clearing: Clearing<K, V, L>,
-    /// What was written since somebody asked, if somebody does ([`TypedTable::watch`]).
+    /// The keys written since the last poll, if the table is watched ([`TypedTable::watch`]).
     written: Option<BTreeSet<KeyBytes>>,
     /// No live key is smaller; `None` if there is no live key. Queues (due dates, deadlines) are read from the front
     /// again and again; without it each read would step over everything that was taken before. Reads remember it
@@ -85,17 +85,17 @@ pub(crate) struct TypedTable<K, V, L = Tree<K, V>> {
     empty_ranges: RefCell<EmptyRanges>,
     /// Estimated bytes in `recent`.
     recent_bytes: usize,
-    /// What the state's total has of them.
+    /// The bytes of this table that the state's total includes.
     counted_bytes: usize,
     row_type: RowType<K, V>,
-    /// What was read of the backing last, while one command is processed: it looks at the same few rows again and
-    /// again, and each time is a way down a tree.
+    /// Per-command cache of the latest reads from the backing. A command reads the same few rows repeatedly, and each
+    /// read is a tree descent.
     looked_up: RefCell<Vec<(K, Option<V>)>>,
-    /// First failure of the backing, until somebody takes it.
+    /// The first error of the backing, until it is collected.
     failure: RefCell<Option<BackingError>>,
 }
 
-/// Rows of one table that are remembered: an element, what is around it, and what called that.
+/// Cached rows per table: enough for an element, its scopes and their caller.
 const LOOKED_UP_MAX: usize = 4;
 
 /// Undo entries in which an update looks for its row: a command alternates between an element and its scope.
@@ -167,7 +167,7 @@ impl<K: TableKey, V: StoredValue, L: Layer<K, V>> TypedTable<K, V, L> {
         }
     }
 
-    /// Whether there never was a row, as far as anybody remembers.
+    /// Whether no layer has a row or a tombstone.
     pub(crate) fn is_unused(&self) -> bool {
         !self.recent.has_slots() && self.frozen.is_none() && self.backing_last.is_none()
     }
@@ -177,7 +177,7 @@ impl<K: TableKey, V: StoredValue, L: Layer<K, V>> TypedTable<K, V, L> {
         self.read(key, |_| ()).is_some()
     }
 
-    /// What memory knows of a key, be it that it was removed.
+    /// The in-memory slot of a key, which may be a tombstone.
     fn slot(&self, key: &K) -> Option<&Slot<V>> {
         self.meter.charge();
         self.recent.slot(key).or_else(|| self.frozen.as_ref()?.slot(key))
@@ -353,14 +353,14 @@ impl<K: TableKey, V: StoredValue, L: Layer<K, V>> TypedTable<K, V, L> {
         self.insert(key.clone(), value);
     }
 
-    /// What a writer believes of this table is not so.
+    /// Handles a violated precondition of a write.
     #[cold]
     fn doubt(&self, what: &str, key: &K) {
         if self.failure.borrow().is_some() {
-            // What could not be read looks as if it were missing; that is told when the command is done.
+            // An unreadable row looks missing. The read error is reported at the end of the command.
             return;
         }
-        // What follows from a mistake that is made on purpose is for the checkers to find.
+        // The effects of an injected mutation are left for the checkers to detect.
         #[cfg(feature = "mutation")]
         if crate::mutation::is_any() {
             return;

@@ -1,4 +1,4 @@
-//! Element instances and what is inside them.
+//! The tree of element instances.
 
 use skep_protocol::{ElementType, Key, NO_KEY, ProcessInstanceRecord};
 

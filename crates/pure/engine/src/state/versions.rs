@@ -1,4 +1,4 @@
-//! Which version of a process, decision, form or other file is meant.
+//! Version resolution for processes, decisions, forms and other resources.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -65,10 +65,10 @@ fn name_at(document: &[u8], at: usize) -> Option<(&[u8], usize)> {
     Some((document.get(start..end)?, end))
 }
 
-/// Why variables that somebody sent are refused, if they are: each is a record and a row of the state.
-/// Looks at no more of them than are allowed.
+/// The rejection reason for a client's variables, if any: each costs a record and a state row. Reads at most the
+/// allowed number of variables.
 pub(crate) fn refusal(document: &[u8]) -> Option<String> {
-    // What is no map is refused by whoever takes it apart.
+    // A document that is not a map is rejected when it is parsed.
     let (count, mut at) = map(document)?;
     if count > VARIABLES_MAX {
         return Some(format!(

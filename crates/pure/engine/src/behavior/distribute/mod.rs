@@ -1,13 +1,13 @@
-//! Commands that all partitions have to get: from the one that decided to the others, at least once,
-//! in order for each receiver, until each has acknowledged (ADR 6).
+//! Command distribution: from the origin partition to all others, at least once and in order per receiver, until each
+//! has acknowledged (ADR 6).
 //!
 //! - The origin writes STARTED with the command, and DISTRIBUTING for each receiver with the
 //!   distribution before it, its *predecessor* (`origin.rs`).
-//! - Several are on their way to a receiver at a time (`context/receivers.rs`). The receiver takes one only
-//!   behind its predecessor, so that what is lost or overtaken is never skipped (`receive.rs`).
-//! - An acknowledgement names the last one that was taken, and stands for all before it.
-//! - What is not acknowledged in time is sent again: the oldest first, alone, and the others when
-//!   it is acknowledged. A receiver that is away costs one command a pause, and holds up nobody.
+//! - Several are in flight to a receiver at a time (`context/receivers.rs`). The receiver applies one only after its
+//!   predecessor, so a lost or reordered one is never skipped (`receive.rs`).
+//! - Acknowledgements are cumulative: each names the last applied distribution.
+//! - After a timeout only the oldest is retried; the others follow once it is acknowledged. An unreachable receiver
+//!   costs one command per retry interval, and blocks no other.
 //! - A receiver skips a distribution that fails, and later ones on the same topic (`topics.rs`). Its acknowledgements
 //!   exclude them, so they stay pending and are retried, while all others pass.
 //! - A client's response waits for the distribution that its command has started (`response.rs`).

@@ -25,7 +25,7 @@ use crate::model::problem::Outcome;
 pub(crate) use moved::MovedEvents;
 pub(crate) use timer::{Firing, NOT_BEGUN};
 
-/// What an element will wait for, evaluated.
+/// The evaluated event subscriptions of an element, before they are opened.
 #[derive(Default)]
 pub(crate) struct Waits {
     messages: message::Waits,
@@ -99,7 +99,7 @@ impl Context<'_> {
             EventDefinition::Conditional(event) => {
                 waits.conditions.push(self.evaluate_condition(event, place))
             }
-            // Whoever throws an error looks for the event that catches it.
+            // No subscription: the catch event of an error is looked up when it is thrown.
             EventDefinition::Error { .. }
             | EventDefinition::Escalation { .. }
             | EventDefinition::Link { .. }

@@ -90,7 +90,7 @@ pub(super) fn create(
     Ok(())
 }
 
-/// What was read to check it is what runs: nobody has to read it again.
+/// Caches the new processes that validation has parsed, so that execution need not parse them again.
 fn keep_new(context: &mut Context<'_>, resources: Resources<'_>, record: &DeploymentRecord) {
     let mut files: Vec<(&ResourceRecord, Vec<Process>)> = Vec::new();
     for ((file, process), metadata) in resources.processes.into_iter().zip(&record.processes) {

@@ -1,4 +1,4 @@
-//! What a process refers to in its own deployment.
+//! References from a process to resources of its own deployment.
 
 use skep_bpmn::Process;
 use skep_bpmn::model::{Binding, ElementKind, Form, Value};

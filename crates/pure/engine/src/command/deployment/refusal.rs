@@ -1,4 +1,4 @@
-//! Why a deployment is refused: a reason for each thing that is wrong with its files.
+//! Rejection reasons of a deployment: one per validation error in its files.
 
 use skep_bpmn::{Violation, Violations};
 use skep_protocol::ResourceRecord;
@@ -13,7 +13,7 @@ pub(super) struct Refusal<'a> {
 
 #[derive(Debug)]
 pub(super) enum Reason<'a> {
-    /// What the reader of a model found.
+    /// Violations reported by the model parser.
     Model(Violations),
     /// About one element.
     Element { id: String, name: String, text: String },

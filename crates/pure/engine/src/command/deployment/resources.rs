@@ -1,4 +1,4 @@
-//! Reading the files of a deployment: all or none, with every finding.
+//! Parses the files of a deployment: all or none, reporting every violation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use crate::limits::{DEPLOYMENT_WARNINGS_BYTES_MAX, OUTCOME_BYTES_MAX};
 use crate::model::parsed::text_of;
 use crate::state::CLUSTER_VARIABLES_ROOT;
 
-/// What the files of a deployment define, in their order.
+/// The parsed resources of a deployment, in file order.
 pub(super) struct Resources<'a> {
     pub(super) processes: Vec<(&'a ResourceRecord, Process)>,
     pub(super) graphs: Vec<Graph<'a>>,
@@ -25,7 +25,7 @@ pub(super) struct Resources<'a> {
 }
 
 impl Resources<'_> {
-    /// What is odd about the files and does not stop their deployment, each with its file.
+    /// Validation warnings, each with its file name. They do not prevent the deployment.
     pub(super) fn warnings(&self) -> Vec<String> {
         let processes = self.processes.iter().map(|(file, it)| (*file, it.warnings.as_slice()));
         let graphs = self.graphs.iter().map(|graph| (graph.resource, graph.warnings.as_slice()));
@@ -56,7 +56,7 @@ pub(super) struct Named<'a> {
     pub(super) version_tag: String,
 }
 
-/// What a file is by its name.
+/// The resource type, derived from the file name.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Bpmn,

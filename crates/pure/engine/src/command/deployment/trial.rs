@@ -1,4 +1,4 @@
-//! What a deployment would say about files, without a server: the same checks, by an engine that has nothing yet.
+//! Offline validation: runs the checks of a deployment on an empty engine.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,17 +14,17 @@ use crate::context::{Context, DEPLOYMENT_PARTITION, Input, Outcome, Partition, S
 use crate::state::NoBacking;
 use crate::state::backing::Backing;
 
-/// What a deployment would say about one of its files.
+/// The validation result of one file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Trial {
-    /// Why it would be refused; nothing when it would not.
+    /// Validation errors; empty if the file is valid.
     pub refusals: Vec<Violation>,
-    /// What is probably not meant as it is written; only of files that would not be refused.
+    /// Warnings about probable mistakes; only for valid files.
     pub warnings: Vec<Violation>,
-    /// Places of the files that have to be in the same deployment: it imports them, or refers to what is deployed
-    /// with it.
+    /// Indexes of the files that must be in the same deployment: its imports, and its references with deployment
+    /// binding.
     pub needs: Vec<usize>,
-    /// Ids of what it refers to as deployed with it, and no other file has.
+    /// Ids that it references with deployment binding, and that no other file defines.
     pub missing: Vec<String>,
     /// Places of the files that define one of its ids too.
     pub conflicts: Vec<usize>,
@@ -98,7 +98,7 @@ fn with_both_sides(refusals: Vec<Refusal<'_>>) -> Vec<Refusal<'_>> {
     refusals.into_iter().chain(mirrored).collect()
 }
 
-/// What a model says about itself.
+/// The warnings and dependencies of one model.
 struct Told<'a> {
     file: &'a ResourceRecord,
     warnings: &'a [Violation],

@@ -1,6 +1,5 @@
-//! What can still be undone goes along with its compensation boundary event: to the one that this is mapped to, or else to
-//! the one that is the same in the new definition. When there is none it is forgotten, as the subscriptions of other events
-//! are closed.
+//! Migrates compensation subscriptions with their boundary event: to its mapped target, or else to the same event in
+//! the target definition. Without either, the subscription is deleted, like those of other events.
 
 use std::collections::BTreeMap;
 
@@ -139,8 +138,8 @@ impl Planner<'_, '_> {
         place
     }
 
-    /// An event without a mapping stands for the one with its id at the same place: nobody forgets by mistake how to undo
-    /// what was done.
+    /// An unmapped event defaults to the target event with the same id and location, so that no compensation is dropped
+    /// by accident.
     fn same_place(&self, source: &Process, event: &Element) -> Option<ElementIndex> {
         let target = &self.target.process;
         let (_, other) = target.find(&event.id)?;
@@ -175,7 +174,7 @@ impl Planner<'_, '_> {
         }
     }
 
-    /// What is undone begins in the scope where it was done.
+    /// Checks that each compensation still starts in the scope in which its activity ran.
     fn check_scopes(
         &mut self,
         all: &[Subscription],

@@ -1,4 +1,4 @@
-//! Tokens that wait before joining gateways: each goes to a flow that leads to the gateway in the place of its own.
+//! Migrates tokens that wait at joining gateways: each moves to an incoming flow of the target gateway.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ fn flow_of<'a>(process: &'a Process, id: &str) -> Option<&'a SequenceFlow> {
 }
 
 impl Planner<'_, '_> {
-    /// Where the tokens go that wait in a scope.
+    /// Plans the target flows of the tokens that wait in a scope.
     pub(super) fn place_tokens(&mut self, current: &Current, next: &Current) -> Vec<MovedToken> {
         if current.instance.flows_active == 0 || current.is_body() {
             return Vec::new();
@@ -59,7 +59,7 @@ impl Planner<'_, '_> {
         moved
     }
 
-    /// The flow that leads to the gateway which takes the place of another. One with the same id needs no mapping.
+    /// The corresponding incoming flow of the target gateway. A flow with the same id needs no mapping.
     fn flow_in_place_of(
         &mut self,
         process: &Process,
@@ -89,7 +89,7 @@ impl Planner<'_, '_> {
     }
 }
 
-/// Takes the tokens of a scope along. Before an inclusive gateway they may have to wait no more.
+/// Migrates the tokens of a scope. An inclusive join may become enabled as a result.
 pub(super) fn move_tokens(context: &mut Context<'_>, scope: &Current, tokens: Vec<MovedToken>) {
     let has_tokens = !tokens.is_empty();
     for MovedToken { from, to, count } in tokens {

@@ -1,5 +1,5 @@
-//! PROCESS_INSTANCE_MIGRATION: a running process instance goes on with another definition. Everything is checked before
-//! anything changes; keys, variables, jobs and due dates stay.
+//! PROCESS_INSTANCE_MIGRATION: moves a running process instance to another definition. Validation precedes all changes;
+//! keys, variables, jobs and due dates are preserved.
 
 mod compensation;
 mod held;

@@ -1,4 +1,4 @@
-//! Where each element instance goes in the new definition, and everything that stands in the way.
+//! The migration plan: the target of each element instance, and all validation errors.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -277,7 +277,7 @@ impl<'a> Planner<'a, '_> {
         }
     }
 
-    /// What an element instance is in the middle of.
+    /// Blocks the migration if an element instance is terminating, interrupted or opening a message subscription.
     fn check_state(&mut self, current: &Current) {
         let id = &*current.element().id;
         let instance = &current.instance;
@@ -290,7 +290,7 @@ impl<'a> Planner<'a, '_> {
     }
 }
 
-/// What has an id in a process.
+/// The kind of model entity that an id names.
 #[derive(PartialEq)]
 enum Named {
     Element,
@@ -304,7 +304,7 @@ fn named(process: &Process, id: &str) -> Option<Named> {
     process.flows.iter().any(|flow| *flow.id == *id).then_some(Named::Flow)
 }
 
-/// What an element is, as people say it.
+/// The human-readable type of an element, with its article.
 fn name_of(element: &Element) -> String {
     let (element_type, event_type) = types::of(element);
     let name = match event_type {

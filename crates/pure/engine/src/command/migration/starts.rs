@@ -1,4 +1,4 @@
-//! Events that have begun an element go along with it while a listener comes first.
+//! Migrates the event that triggered an element, while the element still waits for a listener.
 
 use skep_bpmn::model::ElementKind;
 use skep_protocol::{Key, Payload, ProcessEventIntent, ProcessEventRecord};

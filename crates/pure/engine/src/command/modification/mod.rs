@@ -1,5 +1,5 @@
-//! PROCESS_INSTANCE_MODIFICATION: begins and ends elements of a running process instance by hand. All instructions are
-//! checked before the first one changes anything; what begins comes first, so that nothing completes in between.
+//! PROCESS_INSTANCE_MODIFICATION: activates and terminates elements of a running process instance. All instructions are
+//! validated before any is applied. Activations run first, so that nothing completes in between.
 
 mod plan;
 

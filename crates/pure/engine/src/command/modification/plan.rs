@@ -1,4 +1,4 @@
-//! What a modification will do, and everything that stands in its way.
+//! The modification plan, and all its validation errors.
 
 use std::collections::{BTreeMap, BTreeSet};
 

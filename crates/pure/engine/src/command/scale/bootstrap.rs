@@ -1,9 +1,8 @@
-//! SCALE BOOTSTRAP: the next slice of what is deployed, on its way to a new partition.
+//! SCALE BOOTSTRAP: sends the next slice of deployed resources to a new partition.
 //!
-//! Definitions go deployment by deployment, oldest first, with the keys and versions that they have,
-//! so that the new partition makes the same of them. A deployment that is made meanwhile is not
-//! distributed to it: its definitions are the newest, so this finds them last. What was deleted is
-//! not among them.
+//! Definitions are sent by deployment, oldest first, with their keys and versions, so that the new partition reaches
+//! the same state. A concurrent deployment is not distributed to it: its definitions are the newest, so the bootstrap
+//! reaches them last. Deleted definitions are not sent.
 
 use skep_protocol::{
     DeploymentIntent, Key, NO_KEY, PartitionId, Payload, ScaleIntent, ScaleRecord,

@@ -1,6 +1,6 @@
 //! Deletes the distributed state that the deployment partition lacks after a forced reconfiguration (ADR 69).
 //!
-//! That partition answers for the cluster, so its state rules. A bootstrap then sends what the others lack.
+//! That partition's state is authoritative for the cluster. A bootstrap then sends what the others lack.
 
 use skep_protocol::{Command, DistributedInventory, Key, Payload};
 
@@ -11,7 +11,7 @@ use crate::limits::INVENTORY_DEFINITIONS_MAX;
 use crate::resource::{self, Operation};
 use crate::state::{Rows, State};
 
-/// What this partition has.
+/// The inventory of this partition's distributed state.
 pub(super) fn of(state: &State) -> DistributedInventory {
     let mut definition_keys = definition_keys(state);
     let unlisted = definition_keys.len().saturating_sub(INVENTORY_DEFINITIONS_MAX);

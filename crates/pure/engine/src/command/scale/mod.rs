@@ -1,9 +1,8 @@
-//! SCALE: the partitions become more.
+//! SCALE: increases the partition count.
 //!
-//! SCALE_UP on the deployment partition raises the count, which the others learn by distribution.
-//! What is deployed reaches a new partition by ordinary distributions, a slice at a time and in
-//! order (`bootstrap.rs`); it is ready when it has acknowledged them. The hash of correlation keys
-//! stays that of the partitions which the cluster began with.
+//! SCALE_UP on the deployment partition raises the count and distributes it. A new partition receives the deployed
+//! resources as ordinary distributions, in ordered slices (`bootstrap.rs`), and is ready once it has acknowledged them.
+//! Correlation keys are still hashed over the cluster's initial partitions.
 
 mod bootstrap;
 mod inventory;

@@ -1,4 +1,4 @@
-//! Operations on many process instances, with their items.
+//! Batch operations and their items.
 
 use skep_protocol::{
     BatchOperationCreationIntent, BatchOperationExecutionIntent, BatchOperationLifecycleIntent,

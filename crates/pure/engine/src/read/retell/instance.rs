@@ -85,7 +85,7 @@ fn since(state: &State, element_instance_key: Key) -> i64 {
     state.element_instances.read(&element_instance_key, |it| it.started_ms).unwrap_or_default()
 }
 
-/// A job, and that somebody has it or that it failed.
+/// Emits the events of a job: its creation, and its activation or failure.
 pub(super) fn tell_job(state: &State, key: Key, row: &Job, page: &mut Page) {
     let value = &row.record;
     let since_ms = since(state, value.element_instance_key);

@@ -12,7 +12,7 @@ use crate::state::backing::{BackingError, CheckpointSection};
 impl<K: TableKey, V: StoredValue, L: Layer<K, V>> TypedTable<K, V, L> {
     /// Moves the recent changes into the frozen layer and hands it out for writing.
     pub(crate) fn freeze(&mut self) -> Option<Box<dyn CheckpointSection>> {
-        // What is frozen already would be lost, and what can be undone would be written.
+        // An existing frozen layer would be lost, and uncommitted changes would be written.
         assert!(self.frozen.is_none() && self.undo.is_empty(), "a checkpoint at the wrong time");
         self.clearing.is_frozen = std::mem::take(&mut self.clearing.is_pending);
         if !self.recent.has_slots() && !self.clearing.is_frozen {
@@ -29,14 +29,13 @@ impl<K: TableKey, V: StoredValue, L: Layer<K, V>> TypedTable<K, V, L> {
         Some(section)
     }
 
-    /// Nobody writes the frozen layer any more: it is part of the recent changes, as far as it was not
-    /// changed since.
+    /// Merges the frozen layer back into the recent changes after an aborted checkpoint. Newer changes win.
     pub(crate) fn unfreeze(&mut self) {
         let Some(frozen) = self.frozen.take() else { return };
         self.clearing.is_pending |= self.clearing.is_frozen;
         let frozen = Arc::try_unwrap(frozen).unwrap_or_else(|shared| (*shared).clone());
         let since = std::mem::replace(&mut self.recent, frozen);
-        // Whoever tried to write it may have come further than it looked.
+        // The failed write may still have reached the store.
         self.recent.each_slot(&mut |slot| slot.fresh = false);
         for (key, slot) in since.slots(Bound::Unbounded, Bound::Unbounded) {
             self.recent.set_slot(key.clone(), slot.clone());

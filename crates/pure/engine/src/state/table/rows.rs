@@ -28,7 +28,7 @@ impl<V: TableValue> StoredValue for V {
     }
 }
 
-/// What a table has to know of its keys and values, also if their types are erased.
+/// The descriptor of a table's key and value types, which survives type erasure.
 pub(super) struct RowType<K, V> {
     pub(super) decode: fn(&[u8]) -> Result<V, DecodeError>,
     /// Validates a stored key, if `K::decode` does not.

@@ -113,7 +113,7 @@ impl<K: TableKey, V: StoredValue, L: Layer<K, V>> TypedTable<K, V, L> {
             merged.push((key.clone(), slot.value.clone()));
         }
         if frozen.peek().is_some() {
-            // What is behind belongs to the next page, whichever layer it is in.
+            // Later keys belong to the next page, whichever layer they are in.
             page.next = merged.last().map(|(key, _)| key.clone());
         } else {
             merged.extend(stored);
