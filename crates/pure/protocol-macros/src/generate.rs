@@ -1,4 +1,4 @@
-//! The code that `records!` expands to.
+//! The code that `records!` and `messages!` expand to.
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
@@ -11,13 +11,34 @@ const MARKERS: [&str; 4] = ["no_export", "fast_encode", "overwrite", "heap_bytes
 
 pub(crate) fn item(item: &Item) -> TokenStream {
     match &item.body {
-        Body::Struct(members) => message(item, members),
+        Body::Struct(members) => record(item, members),
         Body::Enum { repr, variants } => enumeration(item, repr, variants),
     }
 }
 
+/// A struct with only its prost codec.
+pub(crate) fn message(item: &Item) -> TokenStream {
+    let Item { attributes, visibility, ident, body } = item;
+    let error = |text| syn::Error::new(ident.span(), text).into_compile_error();
+    let Body::Struct(members) = body else { return error("expected a struct") };
+    let mut declarations = Vec::new();
+    for member in members {
+        match member {
+            Member::Stored(it) if it.flags.is_empty() && it.requires.is_none() => {
+                declarations.push(declaration(it))
+            }
+            _ => return error("expected stored fields with no option but `enum`"),
+        }
+    }
+    quote! {
+        #[derive(Clone, PartialEq, prost::Message)]
+        #(#attributes)*
+        #visibility struct #ident { #(#declarations,)* }
+    }
+}
+
 fn enumeration(item: &Item, repr: &Ident, variants: &[Variant]) -> TokenStream {
-    let Item { attributes, ident, .. } = item;
+    let Item { attributes, visibility, ident, .. } = item;
     let declarations = variants
         .iter()
         .map(|Variant { attributes, ident, number, .. }| quote!(#(#attributes)* #ident = #number));
@@ -39,7 +60,7 @@ fn enumeration(item: &Item, repr: &Ident, variants: &[Variant]) -> TokenStream {
         #[repr(#repr)]
         #[allow(missing_docs, reason = "the names are the documentation")]
         #(#attributes)*
-        pub enum #ident { #(#declarations,)* }
+        #visibility enum #ident { #(#declarations,)* }
 
         impl #ident {
             /// The names of all variants, in the order of declaration.
@@ -56,8 +77,8 @@ fn enumeration(item: &Item, repr: &Ident, variants: &[Variant]) -> TokenStream {
     }
 }
 
-fn message(item: &Item, members: &[Member]) -> TokenStream {
-    let Item { attributes, ident, .. } = item;
+fn record(item: &Item, members: &[Member]) -> TokenStream {
+    let Item { attributes, visibility, ident, .. } = item;
     let [no_export, is_fast, overwrites, has_heap_bytes] =
         MARKERS.map(|marker| attributes.iter().any(|it| it.path().is_ident(marker)));
     let attributes = attributes.iter().filter(|it| !MARKERS.iter().any(|m| it.path().is_ident(m)));
@@ -81,7 +102,7 @@ fn message(item: &Item, members: &[Member]) -> TokenStream {
     quote! {
         #[derive(Clone, PartialEq, Eq, prost::Message)]
         #(#attributes)*
-        pub struct #ident { #(#declarations,)* }
+        #visibility struct #ident { #(#declarations,)* }
 
         impl crate::derived::Derived for #ident { #counted #requested }
 
@@ -97,7 +118,7 @@ fn type_names(field: &Field) -> Vec<String> {
 
 /// A field with its prost attribute.
 fn declaration(field: &Field) -> TokenStream {
-    let Field { attributes, ident, ty, tag, enumeration, .. } = field;
+    let Field { attributes, visibility, ident, ty, tag, enumeration, .. } = field;
     let names = type_names(field);
     let names: Vec<_> = names.iter().map(String::as_str).collect();
     let scalar = match (enumeration.as_ref().map(Ident::to_string), names.last()) {
@@ -119,7 +140,7 @@ fn declaration(field: &Field) -> TokenStream {
         _ => quote!(),
     };
     let (kind, tag) = (scalar.unwrap_or_else(|| quote!(message)), tag.to_string());
-    quote!(#(#attributes)* #[prost(#kind, #label tag = #tag)] pub #ident: #ty)
+    quote!(#(#attributes)* #[prost(#kind, #label tag = #tag)] #visibility #ident: #ty)
 }
 
 fn exports(ident: &Ident, members: &[Member]) -> TokenStream {

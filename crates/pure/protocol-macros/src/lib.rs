@@ -56,3 +56,12 @@ pub fn records(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     let items = syn::parse_macro_input!(input with parse::items);
     items.iter().map(generate::item).collect::<proc_macro2::TokenStream>().into()
 }
+
+/// Declares protobuf messages that are no records, such as rows of the state and queries, in the syntax of [`records!`].
+///
+/// A struct derives only `Clone`, `PartialEq` and `prost::Message`. The only option of a field is `enum`.
+#[proc_macro]
+pub fn messages(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
+    let items = syn::parse_macro_input!(input with parse::items);
+    items.iter().map(generate::message).collect::<proc_macro2::TokenStream>().into()
+}

@@ -1,9 +1,12 @@
-//! The syntax of `records!`.
+//! The syntax of `records!` and `messages!`.
 
 use heck::{ToLowerCamelCase, ToShoutySnakeCase};
 use syn::ext::IdentExt;
 use syn::parse::ParseStream;
-use syn::{Attribute, Error, Expr, Ident, LitInt, LitStr, Result, Token, Type, braced, bracketed};
+use syn::{
+    Attribute, Error, Expr, Ident, LitInt, LitStr, Result, Token, Type, Visibility, braced,
+    bracketed,
+};
 
 const FLAGS: [&str; 9] = [
     "document",
@@ -19,6 +22,7 @@ const FLAGS: [&str; 9] = [
 
 pub(crate) struct Item {
     pub(crate) attributes: Vec<Attribute>,
+    pub(crate) visibility: Visibility,
     pub(crate) ident: Ident,
     pub(crate) body: Body,
 }
@@ -35,6 +39,7 @@ pub(crate) enum Member {
 
 pub(crate) struct Field {
     pub(crate) attributes: Vec<Attribute>,
+    pub(crate) visibility: Visibility,
     pub(crate) ident: Ident,
     pub(crate) ty: Type,
     pub(crate) tag: LitInt,
@@ -43,7 +48,7 @@ pub(crate) struct Field {
     pub(crate) enumeration: Option<Ident>,
     /// A constant or a constructor call of `Feature`.
     pub(crate) requires: Option<Expr>,
-    flags: Vec<Ident>,
+    pub(crate) flags: Vec<Ident>,
 }
 
 impl Field {
@@ -73,14 +78,19 @@ pub(crate) fn items(input: ParseStream) -> Result<Vec<Item>> {
 
 fn item(input: ParseStream) -> Result<Item> {
     let attributes = Attribute::parse_outer(input)?;
-    input.parse::<Token![pub]>()?;
+    let visibility = input.parse()?;
     if input.parse::<Option<Token![enum]>>()?.is_some() {
         let (ident, _, repr) = (input.parse()?, input.parse::<Token![:]>()?, input.parse()?);
         let variants = list(input, variant)?;
-        return Ok(Item { attributes, ident, body: Body::Enum { repr, variants } });
+        return Ok(Item { attributes, visibility, ident, body: Body::Enum { repr, variants } });
     }
     input.parse::<Token![struct]>()?;
-    Ok(Item { attributes, ident: input.parse()?, body: Body::Struct(list(input, member)?) })
+    Ok(Item {
+        attributes,
+        visibility,
+        ident: input.parse()?,
+        body: Body::Struct(list(input, member)?),
+    })
 }
 
 /// A comma-separated list in braces.
@@ -96,11 +106,12 @@ fn member(input: ParseStream) -> Result<Member> {
         return Ok(Member::Computed(name, input.parse()?));
     }
     let attributes = Attribute::parse_outer(input)?;
-    input.parse::<Token![pub]>()?;
+    let visibility = input.parse()?;
     let (ident, _, ty) = (input.parse::<Ident>()?, input.parse::<Token![:]>()?, input.parse()?);
     let (tag, Options { name, enumeration, requires, flags }) = number_and_options(input)?;
     let name = name.unwrap_or_else(|| ident.to_string().to_lower_camel_case());
-    let field = Field { attributes, ident, ty, tag, name, enumeration, requires, flags };
+    let field =
+        Field { attributes, visibility, ident, ty, tag, name, enumeration, requires, flags };
     Ok(Member::Stored(Box::new(field)))
 }
 

@@ -44,6 +44,7 @@ pub use entry_id::EntryId;
 pub use feature_level::{Feature, FeatureLevel};
 pub use key::{Key, NO_KEY, PartitionId};
 pub use record::{Command, Record, RecordType, Rejection, RejectionType};
+pub use skep_protocol_macros::messages;
 use skep_protocol_macros::records;
 pub use value::*;
 

@@ -152,118 +152,86 @@ pub struct Copied {
     pub digest: Option<u64>,
 }
 
-/// A query for the deployed file of a definition.
-#[derive(Clone, PartialEq, Message)]
-pub struct FileQuery {
-    /// The name of its entity.
-    #[prost(string, tag = "1")]
-    pub entity: String,
-    /// Its key.
-    #[prost(uint64, tag = "2")]
-    pub key: u64,
-}
+skep_protocol::messages! {
+    /// A query for the deployed file of a definition.
+    pub struct FileQuery {
+        /// The name of its entity.
+        pub entity: String = 1,
+        /// Its key.
+        pub key: u64 = 2,
+    }
 
-/// A search in one entity.
-#[derive(Clone, PartialEq, Message)]
-pub struct SearchQuery {
-    /// The name of the entity.
-    #[prost(string, tag = "1")]
-    pub entity: String,
-    /// Conditions, order and page.
-    #[prost(message, required, tag = "2")]
-    pub search: Search,
-    /// How long values are returned.
-    #[prost(enumeration = "Values", tag = "3")]
-    pub values: i32,
-}
+    /// A search in one entity.
+    pub struct SearchQuery {
+        /// The name of the entity.
+        pub entity: String = 1,
+        /// Conditions, order and page.
+        pub search: Search = 2,
+        /// How long values are returned.
+        pub values: i32 = 3 [enum = Values],
+    }
 
-/// A query for a statistic.
-#[derive(Clone, PartialEq, Message)]
-pub struct StatisticQuery {
-    /// The name of the statistic.
-    #[prost(string, tag = "1")]
-    pub statistic: String,
-    /// The filter; only its conditions count.
-    #[prost(message, required, tag = "2")]
-    pub search: Search,
-    /// The width of a time bucket, for statistics that have them.
-    #[prost(int64, tag = "3")]
-    pub step_ms: i64,
-}
+    /// A query for a statistic.
+    pub struct StatisticQuery {
+        /// The name of the statistic.
+        pub statistic: String = 1,
+        /// The filter; only its conditions count.
+        pub search: Search = 2,
+        /// The width of a time bucket, for statistics that have them.
+        pub step_ms: i64 = 3,
+    }
 
-/// The response to a [`ViewRequest`].
-#[derive(Clone, PartialEq, Message)]
-pub struct ViewResponse {
-    /// For a search: the first rows.
-    #[prost(message, repeated, tag = "1")]
-    pub rows: Vec<Found>,
-    /// For a search: the number of matches, up to its `count_max`.
-    #[prost(uint64, tag = "2")]
-    pub total: u64,
-    /// For a search: the size limit has cut the page short.
-    #[prost(bool, tag = "3")]
-    pub is_cut: bool,
-    /// For a file: its bytes; `None` if there is no such definition.
-    #[prost(bytes = "bytes", optional, tag = "4")]
-    pub file: Option<bytes::Bytes>,
-    /// Why the query failed.
-    #[prost(message, optional, tag = "5")]
-    pub problem: Option<Problem>,
-    /// For a statistic: its groups.
-    #[prost(message, repeated, tag = "10")]
-    pub groups: Vec<Group>,
-    /// For keys: the keys, unordered.
-    #[prost(uint64, repeated, tag = "11")]
-    pub keys: Vec<u64>,
-    /// For a snapshot transfer: the next chunk.
-    #[prost(message, optional, tag = "20")]
-    pub copied: Option<Copied>,
-    /// The response reflects at least this position of the partition's log. Earlier releases send 0.
-    #[prost(uint64, tag = "12")]
-    pub position: u64,
-    /// For a poll of changes.
-    #[prost(message, optional, tag = "13")]
-    pub changed: Option<Changed>,
-    /// For an inventory.
-    #[prost(message, optional, tag = "21")]
-    pub inventory: Option<Inventory>,
-    /// The problem is overload: repeating the search at once makes it worse.
-    #[prost(bool, tag = "22")]
-    pub is_overloaded: bool,
-    /// For a search: the database has a gap or has evicted instances, so ended instances may be missing.
-    #[prost(bool, tag = "23")]
-    pub is_incomplete: bool,
-    /// For a search: no leader has confirmed the commit position, so acknowledged commands may be missing.
-    #[prost(bool, tag = "24")]
-    pub is_stale: bool,
-    /// For analytics; `None` if the definition is unknown, or not readable for the caller.
-    #[prost(message, optional, boxed, tag = "14")]
-    pub analytics: Option<Box<Analytics>>,
-}
+    /// The response to a [`ViewRequest`].
+    pub struct ViewResponse {
+        /// For a search: the first rows.
+        pub rows: Vec<Found> = 1,
+        /// For a search: the number of matches, up to its `count_max`.
+        pub total: u64 = 2,
+        /// For a search: the size limit has cut the page short.
+        pub is_cut: bool = 3,
+        /// For a file: its bytes; `None` if there is no such definition.
+        pub file: Option<bytes::Bytes> = 4,
+        /// Why the query failed.
+        pub problem: Option<Problem> = 5,
+        /// For a statistic: its groups.
+        pub groups: Vec<Group> = 10,
+        /// For keys: the keys, unordered.
+        pub keys: Vec<u64> = 11,
+        /// For a snapshot transfer: the next chunk.
+        pub copied: Option<Copied> = 20,
+        /// The response reflects at least this position of the partition's log. Earlier releases send 0.
+        pub position: u64 = 12,
+        /// For a poll of changes.
+        pub changed: Option<Changed> = 13,
+        /// For an inventory.
+        pub inventory: Option<Inventory> = 21,
+        /// The problem is overload: repeating the search at once makes it worse.
+        pub is_overloaded: bool = 22,
+        /// For a search: the database has a gap or has evicted instances, so ended instances may be missing.
+        pub is_incomplete: bool = 23,
+        /// For a search: no leader has confirmed the commit position, so acknowledged commands may be missing.
+        pub is_stale: bool = 24,
+        /// For analytics; `None` if the definition is unknown, or not readable for the caller.
+        pub analytics: Option<Box<Analytics>> = 14,
+    }
 
-/// The changes after a position.
-#[derive(Clone, PartialEq, Message)]
-pub struct Changed {
-    /// The process instances that changed.
-    #[prost(uint64, repeated, tag = "1")]
-    pub instances: Vec<u64>,
-    /// The process definitions that changed, or whose instances did.
-    #[prost(uint64, repeated, tag = "2")]
-    pub definitions: Vec<u64>,
-    /// Anything may have changed: there were too many keys, or they were not tracked.
-    #[prost(bool, tag = "3")]
-    pub is_much: bool,
-}
+    /// The changes after a position.
+    pub struct Changed {
+        /// The process instances that changed.
+        pub instances: Vec<u64> = 1,
+        /// The process definitions that changed, or whose instances did.
+        pub definitions: Vec<u64> = 2,
+        /// Anything may have changed: there were too many keys, or they were not tracked.
+        pub is_much: bool = 3,
+    }
 
-/// Why a query failed.
-#[derive(Clone, PartialEq, Message)]
-pub struct Problem {
-    /// The class of the failure.
-    #[prost(enumeration = "ProblemKind", tag = "1")]
-    pub kind: i32,
-    /// The error message.
-    #[prost(string, tag = "2")]
-    pub reason: String,
+    /// Why a query failed.
+    pub struct Problem {
+        /// The class of the failure.
+        pub kind: i32 = 1 [enum = ProblemKind],
+        /// The error message.
+        pub reason: String = 2,
+    }
 }
 
 /// The classes of failures, by their remedy.
@@ -327,15 +295,14 @@ impl ViewResponse {
     }
 }
 
-/// A row of a search result.
-#[derive(Clone, PartialEq, Message)]
-pub struct Found {
-    /// Its sort key: the values of the fields that the search is ordered by.
-    #[prost(message, repeated, tag = "1")]
-    pub place: Vec<Value>,
-    /// The row as JSON.
-    #[prost(string, tag = "2")]
-    pub json: String,
+skep_protocol::messages! {
+    /// A row of a search result.
+    pub struct Found {
+        /// Its sort key: the values of the fields that the search is ordered by.
+        pub place: Vec<Value> = 1,
+        /// The row as JSON.
+        pub json: String = 2,
+    }
 }
 
 /// A result row that is compared by its sort key.

@@ -24,18 +24,16 @@ const OWNER: &str = "timeline";
 /// Version of every timeline's row: the first proposal wins.
 const VERSION: u64 = 1;
 
-#[derive(Clone, PartialEq, Eq, Message)]
-struct StoredTimeline {
-    #[prost(uint64, tag = "1")]
-    offset: u64,
-    #[prost(uint64, tag = "2")]
-    last_key: u64,
-    /// The incarnation that has committed it.
-    #[prost(uint64, tag = "3")]
-    incarnation: u64,
-    /// Earlier releases ignore it, and list the timeline as a restore.
-    #[prost(bool, tag = "4")]
-    is_restart: bool,
+skep_protocol::messages! {
+    #[derive(Eq)]
+    struct StoredTimeline {
+        offset: u64 = 1,
+        last_key: u64 = 2,
+        /// The incarnation that has committed it.
+        incarnation: u64 = 3,
+        /// Earlier releases ignore it, and list the timeline as a restore.
+        is_restart: bool = 4,
+    }
 }
 
 /// An incarnation whose predecessor may have issued keys and export positions that the log does not have.

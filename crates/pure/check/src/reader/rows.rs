@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use prost::Message;
 use skep_protocol::Key;
 
 /// The state of an engine: table, key and value of each row.
@@ -53,24 +52,19 @@ pub(crate) mod table {
     pub(crate) const DECISION_INDEXES: std::ops::RangeInclusive<u8> = 42..=49;
 }
 
-/// The counters of an element instance's row.
-#[derive(Clone, PartialEq, Message)]
-pub(crate) struct Counters {
-    #[prost(uint32, tag = "3")]
-    pub(crate) children_active: u32,
-    #[prost(uint32, tag = "4")]
-    pub(crate) flows_active: u32,
-    #[prost(uint64, tag = "5")]
-    pub(crate) job_key: Key,
-    #[prost(uint64, tag = "6")]
-    pub(crate) called_instance_key: Key,
-}
+skep_protocol::messages! {
+    /// The counters of an element instance's row.
+    pub(crate) struct Counters {
+        pub(crate) children_active: u32 = 3,
+        pub(crate) flows_active: u32 = 4,
+        pub(crate) job_key: Key = 5,
+        pub(crate) called_instance_key: Key = 6,
+    }
 
-/// The state of a subscription's row on the instance's side.
-#[derive(Clone, PartialEq, Message)]
-pub(crate) struct SubscriptionState {
-    #[prost(int32, tag = "2")]
-    pub(crate) state: i32,
+    /// The state of a subscription's row on the instance's side.
+    pub(crate) struct SubscriptionState {
+        pub(crate) state: i32 = 2,
+    }
 }
 
 /// Closing was requested but not confirmed, so it may outlive its element.

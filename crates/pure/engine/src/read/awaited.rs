@@ -1,6 +1,5 @@
 //! The incident that blocks an instance whose result a client awaits.
 
-use prost::Message;
 use skep_protocol::Key;
 use skep_protocol::access::Rights;
 
@@ -11,15 +10,14 @@ use super::table::Entity;
 use super::walk::IncidentSearch;
 use crate::state::State;
 
-/// Where an instance stands.
-#[derive(Clone, PartialEq, Message)]
-pub struct Awaited {
-    /// The instance; 0 if no request with this number awaits a result, or the instance has ended.
-    #[prost(uint64, tag = "1")]
-    pub process_instance_key: Key,
-    /// An incident in it, or in an instance that it called.
-    #[prost(message, optional, tag = "2")]
-    pub incident: Option<Incident>,
+skep_protocol::messages! {
+    /// Where an instance stands.
+    pub struct Awaited {
+        /// The instance; 0 if no request with this number awaits a result, or the instance has ended.
+        pub process_instance_key: Key = 1,
+        /// An incident in it, or in an instance that it called.
+        pub incident: Option<Incident> = 2,
+    }
 }
 
 /// The search for an incident that blocks the instance.

@@ -1,6 +1,5 @@
 //! Queries of this partition's share of batch operations.
 
-use prost::Message;
 use skep_protocol::access::Rights;
 use skep_protocol::{BatchOperationType, Key};
 
@@ -24,39 +23,30 @@ pub enum BatchOperationField {
     ActorId = 6,
 }
 
-/// An operation, with its items on this partition.
-#[derive(Clone, PartialEq, Message)]
-pub struct BatchOperation {
-    /// Its key, the same on all partitions.
-    #[prost(uint64, tag = "1")]
-    pub key: Key,
-    /// The operation type.
-    #[prost(enumeration = "BatchOperationType", tag = "2")]
-    pub operation_type: i32,
-    /// The state, by its API name.
-    #[prost(string, tag = "3")]
-    pub state: String,
-    /// When it began, epoch milliseconds.
-    #[prost(int64, tag = "4")]
-    pub started_ms: i64,
-    /// When it ended, epoch milliseconds; 0 while it has not.
-    #[prost(int64, tag = "5")]
-    pub ended_ms: i64,
-    /// How many items it has.
-    #[prost(uint64, tag = "6")]
-    pub total: u64,
-    /// How many were done.
-    #[prost(uint64, tag = "7")]
-    pub completed: u64,
-    /// How many were refused.
-    #[prost(uint64, tag = "8")]
-    pub failed: u64,
-    /// The user or client that created it; empty if the API was unprotected.
-    #[prost(string, tag = "9")]
-    pub actor_id: String,
-    /// Whether `actor_id` is a client id.
-    #[prost(bool, tag = "10")]
-    pub actor_is_client: bool,
+skep_protocol::messages! {
+    /// An operation, with its items on this partition.
+    pub struct BatchOperation {
+        /// Its key, the same on all partitions.
+        pub key: Key = 1,
+        /// The operation type.
+        pub operation_type: i32 = 2 [enum = BatchOperationType],
+        /// The state, by its API name.
+        pub state: String = 3,
+        /// When it began, epoch milliseconds.
+        pub started_ms: i64 = 4,
+        /// When it ended, epoch milliseconds; 0 while it has not.
+        pub ended_ms: i64 = 5,
+        /// How many items it has.
+        pub total: u64 = 6,
+        /// How many were done.
+        pub completed: u64 = 7,
+        /// How many were refused.
+        pub failed: u64 = 8,
+        /// The user or client that created it; empty if the API was unprotected.
+        pub actor_id: String = 9,
+        /// Whether `actor_id` is a client id.
+        pub actor_is_client: bool = 10,
+    }
 }
 
 impl BatchOperation {

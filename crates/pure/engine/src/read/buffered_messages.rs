@@ -1,7 +1,6 @@
 //! Searches of the message buffer.
 
 use bytes::Bytes;
-use prost::Message;
 use skep_protocol::access::Rights;
 use skep_protocol::{Key, MessageRecord};
 use skep_search::{Cell, Kind, Row, Search};
@@ -29,21 +28,18 @@ pub enum BufferedMessageField {
     TenantId = 9,
 }
 
-/// A message in the buffer.
-#[derive(Clone, PartialEq, Message)]
-pub struct BufferedMessage {
-    /// Its key.
-    #[prost(uint64, tag = "1")]
-    pub key: Key,
-    /// Its record, without the variables.
-    #[prost(message, required, tag = "2")]
-    pub record: MessageRecord,
-    /// Whether any process has taken it.
-    #[prost(bool, tag = "3")]
-    pub is_correlated: bool,
-    /// What [`BufferedMessageField::SimilarCorrelationKey`] compares.
-    #[prost(string, tag = "4")]
-    pub normalized_correlation_key: String,
+skep_protocol::messages! {
+    /// A message in the buffer.
+    pub struct BufferedMessage {
+        /// Its key.
+        pub key: Key = 1,
+        /// Its record, without the variables.
+        pub record: MessageRecord = 2,
+        /// Whether any process has taken it.
+        pub is_correlated: bool = 3,
+        /// What [`BufferedMessageField::SimilarCorrelationKey`] compares.
+        pub normalized_correlation_key: String = 4,
+    }
 }
 
 impl BufferedMessage {

@@ -2,7 +2,6 @@
 
 use std::ops::ControlFlow;
 
-use prost::Message;
 use skep_feel::msgpack::append_json;
 use skep_protocol::ClusterVariableRecord;
 use skep_protocol::access::Rights;
@@ -30,15 +29,14 @@ pub enum ClusterVariableField {
     Metadata = 6,
 }
 
-/// A cluster variable in a search.
-#[derive(Clone, PartialEq, Message)]
-pub struct ClusterVariable {
-    /// Its record, without the value.
-    #[prost(message, required, tag = "1")]
-    pub record: ClusterVariableRecord,
-    /// The value as JSON.
-    #[prost(string, tag = "2")]
-    pub json: String,
+skep_protocol::messages! {
+    /// A cluster variable in a search.
+    pub struct ClusterVariable {
+        /// Its record, without the value.
+        pub record: ClusterVariableRecord = 1,
+        /// The value as JSON.
+        pub json: String = 2,
+    }
 }
 
 impl From<ClusterVariableRecord> for ClusterVariable {

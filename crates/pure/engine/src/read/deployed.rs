@@ -1,6 +1,5 @@
 //! Forms, and other files that were deployed.
 
-use prost::Message;
 use skep_bpmn::model::{Form, Value};
 use skep_protocol::{DeployedResourceRecord, FormRecord, Key};
 
@@ -8,15 +7,14 @@ use super::access::{READ_DEFINITION, READ_RESOURCE};
 use super::lookup::Lookup;
 use crate::state::{DefinitionKind, TenantName};
 
-/// A form, whatever its version.
-#[derive(Clone, PartialEq, Message)]
-pub struct FormId {
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "1")]
-    pub tenant_id: String,
-    /// Its id.
-    #[prost(string, tag = "2")]
-    pub form_id: String,
+skep_protocol::messages! {
+    /// A form, whatever its version.
+    pub struct FormId {
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 1,
+        /// Its id.
+        pub form_id: String = 2,
+    }
 }
 
 /// The result has no key if there is no such form.
@@ -37,18 +35,16 @@ pub(super) fn resource(lookup: &mut Lookup<'_>, key: &Key) -> DeployedResourceRe
         .unwrap_or_default()
 }
 
-/// The start form of a process.
-#[derive(Clone, PartialEq, Message)]
-pub struct StartForm {
-    /// The process definition; 0 when there is none.
-    #[prost(uint64, tag = "1")]
-    pub process_definition_key: Key,
-    /// The id that the model names; empty when it names none.
-    #[prost(string, tag = "2")]
-    pub form_id: String,
-    /// The form, when it is deployed.
-    #[prost(message, optional, tag = "3")]
-    pub form: Option<FormRecord>,
+skep_protocol::messages! {
+    /// The start form of a process.
+    pub struct StartForm {
+        /// The process definition; 0 when there is none.
+        pub process_definition_key: Key = 1,
+        /// The id that the model names; empty when it names none.
+        pub form_id: String = 2,
+        /// The form, when it is deployed.
+        pub form: Option<FormRecord> = 3,
+    }
 }
 
 /// The form of the start event of a process.

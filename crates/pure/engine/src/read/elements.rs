@@ -1,6 +1,5 @@
 //! Searches of element instances.
 
-use prost::Message;
 use skep_protocol::access::Rights;
 use skep_protocol::{ElementType, Key, NO_KEY, ProcessInstanceRecord};
 
@@ -32,30 +31,24 @@ pub enum ElementField {
     TenantId = 11,
 }
 
-/// An element instance that has not ended. The process itself is none: it has a question of its own.
-#[derive(Clone, PartialEq, Message)]
-pub struct Element {
-    /// Its key.
-    #[prost(uint64, tag = "1")]
-    pub key: Key,
-    /// Its record.
-    #[prost(message, required, tag = "2")]
-    pub record: ProcessInstanceRecord,
-    /// When it was activated, epoch milliseconds.
-    #[prost(int64, tag = "3")]
-    pub started_ms: i64,
-    /// Its name in the model, or its id.
-    #[prost(string, tag = "4")]
-    pub element_name: String,
-    /// The incident that stops it; 0 when none does.
-    #[prost(uint64, tag = "5")]
-    pub incident_key: Key,
-    /// The instance that a client started and that led to this one.
-    #[prost(uint64, tag = "6")]
-    pub root_process_instance_key: Key,
-    /// Its wait states.
-    #[prost(message, repeated, tag = "7")]
-    pub waits: Vec<Wait>,
+skep_protocol::messages! {
+    /// An element instance that has not ended. The process itself is none: it has a question of its own.
+    pub struct Element {
+        /// Its key.
+        pub key: Key = 1,
+        /// Its record.
+        pub record: ProcessInstanceRecord = 2,
+        /// When it was activated, epoch milliseconds.
+        pub started_ms: i64 = 3,
+        /// Its name in the model, or its id.
+        pub element_name: String = 4,
+        /// The incident that stops it; 0 when none does.
+        pub incident_key: Key = 5,
+        /// The instance that a client started and that led to this one.
+        pub root_process_instance_key: Key = 6,
+        /// Its wait states.
+        pub waits: Vec<Wait> = 7,
+    }
 }
 
 impl Row for Element {

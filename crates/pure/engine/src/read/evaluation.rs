@@ -4,7 +4,6 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use prost::Message;
 use skep_bpmn::secrets::{ROOT, names_in};
 use skep_feel::{Environment, Expression, Value, Variables};
 use skep_protocol::{ErrorType, Key, NO_KEY};
@@ -15,47 +14,36 @@ use crate::model::expression::{Evaluating, ScopeVariables, encode, evaluate};
 use crate::model::secrets::{Tracing, reads_root};
 use crate::value::document;
 
-/// An expression to evaluate. One takes up to the budget of any expression, and nothing of it is kept.
-#[derive(Clone, PartialEq, Message)]
-pub struct Evaluation {
-    /// FEEL, without the leading `=`.
-    #[prost(string, tag = "1")]
-    pub expression: String,
-    /// The element instance, or process instance, whose variables it sees; 0: none.
-    #[prost(uint64, tag = "2")]
-    pub scope_key: Key,
-    /// Variables that it sees before those, a MessagePack map.
-    #[prost(bytes = "bytes", tag = "3")]
-    pub variables: Bytes,
-    /// The time, epoch milliseconds.
-    #[prost(int64, tag = "4")]
-    pub now_ms: i64,
-    /// The seed for random values.
-    #[prost(uint64, tag = "5")]
-    pub random_seed: u64,
-    /// The tenant whose cluster variables it sees if it has no scope.
-    #[prost(string, optional, tag = "6")]
-    pub tenant_id: Option<String>,
-}
+skep_protocol::messages! {
+    /// An expression to evaluate. One takes up to the budget of any expression, and nothing of it is kept.
+    pub struct Evaluation {
+        /// FEEL, without the leading `=`.
+        pub expression: String = 1,
+        /// The element instance, or process instance, whose variables it sees; 0: none.
+        pub scope_key: Key = 2,
+        /// Variables that it sees before those, a MessagePack map.
+        pub variables: Bytes = 3,
+        /// The time, epoch milliseconds.
+        pub now_ms: i64 = 4,
+        /// The seed for random values.
+        pub random_seed: u64 = 5,
+        /// The tenant whose cluster variables it sees if it has no scope.
+        pub tenant_id: Option<String> = 6,
+    }
 
-/// The result of an [`Evaluation`].
-#[derive(Clone, PartialEq, Message)]
-pub struct Evaluated {
-    /// Whether the scope is there.
-    #[prost(bool, tag = "1")]
-    pub has_scope: bool,
-    /// The value as a variable would have it, MessagePack.
-    #[prost(bytes = "bytes", tag = "2")]
-    pub value: Bytes,
-    /// Warnings that explain why the value, or a part of it, is null.
-    #[prost(string, repeated, tag = "3")]
-    pub warnings: Vec<String>,
-    /// Why there is no value; empty when there is one.
-    #[prost(string, tag = "4")]
-    pub failure: String,
-    /// The secrets that the expression names, or whose references it takes from cluster variables.
-    #[prost(string, repeated, tag = "5")]
-    pub secrets: Vec<String>,
+    /// The result of an [`Evaluation`].
+    pub struct Evaluated {
+        /// Whether the scope is there.
+        pub has_scope: bool = 1,
+        /// The value as a variable would have it, MessagePack.
+        pub value: Bytes = 2,
+        /// Warnings that explain why the value, or a part of it, is null.
+        pub warnings: Vec<String> = 3,
+        /// Why there is no value; empty when there is one.
+        pub failure: String = 4,
+        /// The secrets that the expression names, or whose references it takes from cluster variables.
+        pub secrets: Vec<String> = 5,
+    }
 }
 
 /// The variables that came with the request, before those of the scope.

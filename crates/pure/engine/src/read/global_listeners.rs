@@ -1,6 +1,5 @@
 //! Searches of global task listeners.
 
-use prost::Message;
 use skep_protocol::GlobalListenerRecord;
 use skep_protocol::access::Ids;
 use skep_search::{Cell, Row, Search};
@@ -22,12 +21,12 @@ pub enum GlobalListenerField {
     EventType = 5,
 }
 
-/// A listener of all processes.
-#[derive(Clone, PartialEq, Message)]
-pub struct GlobalListener {
-    /// Its record.
-    #[prost(message, required, tag = "1")]
-    pub record: GlobalListenerRecord,
+skep_protocol::messages! {
+    /// A listener of all processes.
+    pub struct GlobalListener {
+        /// Its record.
+        pub record: GlobalListenerRecord = 1,
+    }
 }
 
 impl Row for GlobalListener {

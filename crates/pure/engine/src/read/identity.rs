@@ -11,44 +11,34 @@ use skep_protocol::IdentityRecord;
 use crate::limits::{FOUND_BYTES_MAX, IDENTITY_PAGE_ROWS};
 use crate::state::{IdentityVersion, State};
 
-/// A request for one page.
-#[derive(Clone, PartialEq, Message)]
-pub struct IdentityQuery {
-    /// The version that the reader has; `None` for the first page of all rows.
-    #[prost(message, optional, tag = "1")]
-    pub version: Option<IdentityVersion>,
-    /// Read the rows after this primary key, instead of the changes since `version`.
-    #[prost(message, optional, tag = "2")]
-    pub after: Option<IdentityRecord>,
-}
+skep_protocol::messages! {
+    /// A request for one page.
+    pub struct IdentityQuery {
+        /// The version that the reader has; `None` for the first page of all rows.
+        pub version: Option<IdentityVersion> = 1,
+        /// Read the rows after this primary key, instead of the changes since `version`.
+        pub after: Option<IdentityRecord> = 2,
+    }
 
-/// Rows as they are now.
-#[derive(Clone, PartialEq, Message)]
-pub struct IdentityPage {
-    /// The query's version is too old, too new or of another history. The page is empty.
-    #[prost(bool, tag = "1")]
-    pub is_version_unknown: bool,
-    /// The version of the last change in the page; for a page of all rows, the current one.
-    #[prost(message, required, tag = "2")]
-    pub version: IdentityVersion,
-    /// Entities and memberships that exist.
-    #[prost(message, repeated, tag = "3")]
-    pub rows: Vec<IdentityRecord>,
-    /// The primary keys of changed rows that do not exist.
-    #[prost(message, repeated, tag = "4")]
-    pub removed: Vec<IdentityRecord>,
-    /// Another page follows.
-    #[prost(bool, tag = "5")]
-    pub more: bool,
-    /// The log position of the state that was read.
-    #[prost(uint64, tag = "6")]
-    pub position: u64,
-    /// The role `admin` has had a member.
-    #[prost(bool, tag = "7")]
-    pub is_set_up: bool,
-    /// Microseconds since a quorum last acknowledged the leader that was read. The broker sets it.
-    #[prost(uint64, tag = "8")]
-    pub quorum_age_us: u64,
+    /// Rows as they are now.
+    pub struct IdentityPage {
+        /// The query's version is too old, too new or of another history. The page is empty.
+        pub is_version_unknown: bool = 1,
+        /// The version of the last change in the page; for a page of all rows, the current one.
+        pub version: IdentityVersion = 2,
+        /// Entities and memberships that exist.
+        pub rows: Vec<IdentityRecord> = 3,
+        /// The primary keys of changed rows that do not exist.
+        pub removed: Vec<IdentityRecord> = 4,
+        /// Another page follows.
+        pub more: bool = 5,
+        /// The log position of the state that was read.
+        pub position: u64 = 6,
+        /// The role `admin` has had a member.
+        pub is_set_up: bool = 7,
+        /// Microseconds since a quorum last acknowledged the leader that was read. The broker sets it.
+        pub quorum_age_us: u64 = 8,
+    }
 }
 
 pub(super) fn page(state: &State, query: &IdentityQuery) -> IdentityPage {

@@ -1,7 +1,6 @@
 //! Searches in the incidents.
 
 use bytes::Bytes;
-use prost::Message;
 use skep_protocol::access::Rights;
 use skep_protocol::{IncidentRecord, Key, NO_KEY};
 
@@ -30,21 +29,18 @@ pub enum IncidentField {
     CreationTime = 10,
 }
 
-/// An incident, with what people want to know besides its record.
-#[derive(Clone, PartialEq, Message)]
-pub struct Incident {
-    /// Its key.
-    #[prost(uint64, tag = "1")]
-    pub key: Key,
-    /// Its record, without the step to repeat.
-    #[prost(message, required, tag = "2")]
-    pub record: IncidentRecord,
-    /// Name of the element, or its id.
-    #[prost(string, tag = "3")]
-    pub element_name: String,
-    /// The instance that a client started and that led to this one; 0 when there is none.
-    #[prost(uint64, tag = "4")]
-    pub root_process_instance_key: Key,
+skep_protocol::messages! {
+    /// An incident, with what people want to know besides its record.
+    pub struct Incident {
+        /// Its key.
+        pub key: Key = 1,
+        /// Its record, without the step to repeat.
+        pub record: IncidentRecord = 2,
+        /// Name of the element, or its id.
+        pub element_name: String = 3,
+        /// The instance that a client started and that led to this one; 0 when there is none.
+        pub root_process_instance_key: Key = 4,
+    }
 }
 
 impl Row for Incident {

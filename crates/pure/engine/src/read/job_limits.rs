@@ -10,29 +10,24 @@ use super::lookup::Lookup;
 use crate::state::job_limits::{JobPool, LimitPhase, PoolKey, first_pool, name_after};
 use crate::state::{TableKey, TenantName};
 
-/// A query of one job limit or of all.
-#[derive(Clone, PartialEq, Message)]
-pub struct JobLimitQuery {
-    /// Empty for all limits of all tenants.
-    #[prost(string, tag = "1")]
-    pub job_type: String,
-    /// Empty for the default tenant.
-    #[prost(string, tag = "2")]
-    pub tenant_id: String,
-    /// The first header value to list.
-    #[prost(string, tag = "3")]
-    pub from_value: String,
-    /// Header values to list for each limit.
-    #[prost(uint32, tag = "4")]
-    pub values_max: u32,
-}
+skep_protocol::messages! {
+    /// A query of one job limit or of all.
+    pub struct JobLimitQuery {
+        /// Empty for all limits of all tenants.
+        pub job_type: String = 1,
+        /// Empty for the default tenant.
+        pub tenant_id: String = 2,
+        /// The first header value to list.
+        pub from_value: String = 3,
+        /// Header values to list for each limit.
+        pub values_max: u32 = 4,
+    }
 
-/// The limits that a query has found.
-#[derive(Clone, PartialEq, Message)]
-pub struct JobLimitUsages {
-    /// By tenant and job type.
-    #[prost(message, repeated, tag = "1")]
-    pub limits: Vec<JobLimitUsage>,
+    /// The limits that a query has found.
+    pub struct JobLimitUsages {
+        /// By tenant and job type.
+        pub limits: Vec<JobLimitUsage> = 1,
+    }
 }
 
 /// A limit on one partition.
@@ -52,18 +47,17 @@ pub struct JobLimitUsage {
     pub values: BTreeMap<String, JobCounts>,
 }
 
-/// Jobs under a limit.
-#[derive(Clone, Copy, PartialEq, Message)]
-pub struct JobCounts {
-    /// Jobs that workers have.
-    #[prost(uint64, tag = "1")]
-    pub active: u64,
-    /// Jobs that wait for a permit or for a worker.
-    #[prost(uint64, tag = "2")]
-    pub waiting: u64,
-    /// The rate of a header value is used up. Only partition 1 knows.
-    #[prost(bool, tag = "3")]
-    pub is_rate_exhausted: bool,
+skep_protocol::messages! {
+    /// Jobs under a limit.
+    #[derive(Copy)]
+    pub struct JobCounts {
+        /// Jobs that workers have.
+        pub active: u64 = 1,
+        /// Jobs that wait for a permit or for a worker.
+        pub waiting: u64 = 2,
+        /// The rate of a header value is used up. Only partition 1 knows.
+        pub is_rate_exhausted: bool = 3,
+    }
 }
 
 impl std::ops::AddAssign for JobCounts {

@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
-use prost::Message;
 use skep_bpmn::Process;
 use skep_bpmn::model::{Element, ElementKind, EventDefinition, TimerKind, Value as ModelValue};
 use skep_protocol::access::Rights;
@@ -47,30 +46,24 @@ pub enum TimerField {
     TenantId = 14,
 }
 
-/// A timer's event in its model.
-#[derive(Clone, PartialEq, Message)]
-pub struct TimerEvent {
-    /// The process id.
-    #[prost(string, tag = "1")]
-    pub bpmn_process_id: String,
-    /// The version of the process.
-    #[prost(uint32, tag = "2")]
-    pub version: u32,
-    /// The name of the event, or its id.
-    #[prost(string, tag = "3")]
-    pub name: String,
-    /// One of [`TimerEvent::EVENT_TYPES`].
-    #[prost(string, tag = "4")]
-    pub event_type: String,
-    /// One of [`TimerEvent::TIMER_TYPES`].
-    #[prost(string, tag = "5")]
-    pub timer_type: String,
-    /// The date, duration or cycle; an expression begins with `=`.
-    #[prost(string, tag = "6")]
-    pub definition: String,
-    /// Whether firing terminates an activity, or the content of a scope.
-    #[prost(bool, tag = "7")]
-    pub is_interrupting: bool,
+skep_protocol::messages! {
+    /// A timer's event in its model.
+    pub struct TimerEvent {
+        /// The process id.
+        pub bpmn_process_id: String = 1,
+        /// The version of the process.
+        pub version: u32 = 2,
+        /// The name of the event, or its id.
+        pub name: String = 3,
+        /// One of [`TimerEvent::EVENT_TYPES`].
+        pub event_type: String = 4,
+        /// One of [`TimerEvent::TIMER_TYPES`].
+        pub timer_type: String = 5,
+        /// The date, duration or cycle; an expression begins with `=`.
+        pub definition: String = 6,
+        /// Whether firing terminates an activity, or the content of a scope.
+        pub is_interrupting: bool = 7,
+    }
 }
 
 impl TimerEvent {
@@ -126,24 +119,20 @@ fn event_type(process: &Process, event: &Element) -> (&'static str, bool) {
     }
 }
 
-/// A pending timer.
-#[derive(Clone, PartialEq, Message)]
-pub struct Timer {
-    /// Its key.
-    #[prost(uint64, tag = "1")]
-    pub key: Key,
-    /// Its record.
-    #[prost(message, required, tag = "2")]
-    pub record: TimerRecord,
-    /// Its event.
-    #[prost(message, required, tag = "3")]
-    pub event: TimerEvent,
-    /// The top of the call hierarchy; 0 for a start event.
-    #[prost(uint64, tag = "4")]
-    pub root_process_instance_key: Key,
-    /// Whether its process instance is suspended.
-    #[prost(bool, tag = "5")]
-    pub is_suspended: bool,
+skep_protocol::messages! {
+    /// A pending timer.
+    pub struct Timer {
+        /// Its key.
+        pub key: Key = 1,
+        /// Its record.
+        pub record: TimerRecord = 2,
+        /// Its event.
+        pub event: TimerEvent = 3,
+        /// The top of the call hierarchy; 0 for a start event.
+        pub root_process_instance_key: Key = 4,
+        /// Whether its process instance is suspended.
+        pub is_suspended: bool = 5,
+    }
 }
 
 impl Timer {

@@ -1,7 +1,6 @@
 //! Searches in the user tasks.
 
 use bytes::Bytes;
-use prost::Message;
 use skep_bpmn::timer::parse_date;
 use skep_protocol::access::{PermissionType, Rights};
 use skep_protocol::{Key, NO_KEY, UserTaskRecord};
@@ -42,36 +41,28 @@ pub enum UserTaskField {
     LocalVariable = 19,
 }
 
-/// A user task that is not done.
-#[derive(Clone, PartialEq, Message)]
-pub struct UserTask {
-    /// Its key.
-    #[prost(uint64, tag = "1")]
-    pub key: Key,
-    /// Its record, without variables.
-    #[prost(message, required, tag = "2")]
-    pub record: UserTaskRecord,
-    /// How far it is, by the name that clients know.
-    #[prost(string, tag = "3")]
-    pub state: String,
-    /// Name of its element, or the id.
-    #[prost(string, tag = "4")]
-    pub name: String,
-    /// Name of the process, or the id.
-    #[prost(string, tag = "5")]
-    pub process_name: String,
-    /// Business id of its process instance, empty when none.
-    #[prost(string, tag = "6")]
-    pub business_id: String,
-    /// Tags of its process instance.
-    #[prost(string, repeated, tag = "7")]
-    pub tags: Vec<String>,
-    /// The instance that a client started and that led to this one.
-    #[prost(uint64, tag = "8")]
-    pub root_process_instance_key: Key,
-    /// Its process instance is suspended.
-    #[prost(bool, tag = "9")]
-    pub is_suspended: bool,
+skep_protocol::messages! {
+    /// A user task that is not done.
+    pub struct UserTask {
+        /// Its key.
+        pub key: Key = 1,
+        /// Its record, without variables.
+        pub record: UserTaskRecord = 2,
+        /// How far it is, by the name that clients know.
+        pub state: String = 3,
+        /// Name of its element, or the id.
+        pub name: String = 4,
+        /// Name of the process, or the id.
+        pub process_name: String = 5,
+        /// Business id of its process instance, empty when none.
+        pub business_id: String = 6,
+        /// Tags of its process instance.
+        pub tags: Vec<String> = 7,
+        /// The instance that a client started and that led to this one.
+        pub root_process_instance_key: Key = 8,
+        /// Its process instance is suspended.
+        pub is_suspended: bool = 9,
+    }
 }
 
 impl Row for UserTask {

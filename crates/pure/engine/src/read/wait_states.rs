@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use prost::Message;
 use skep_bpmn::model::EventDefinition;
 use skep_protocol::access::Rights;
 use skep_protocol::{ElementType, Key, ProcessInstanceRecord};
@@ -31,36 +30,28 @@ pub enum WaitStateField {
     Kind = 6,
 }
 
-/// One thing that an element instance waits for.
-#[derive(Clone, PartialEq, Message)]
-pub struct WaitState {
-    /// The element instance.
-    #[prost(uint64, tag = "1")]
-    pub element_instance_key: Key,
-    /// Which of its waits it is.
-    #[prost(uint32, tag = "2")]
-    pub number: u32,
-    /// Its record.
-    #[prost(message, required, tag = "3")]
-    pub record: ProcessInstanceRecord,
-    /// The instance that a client started and that led to this one.
-    #[prost(uint64, tag = "4")]
-    pub root_process_instance_key: Key,
-    /// The element that goes on, which may be an event at another one.
-    #[prost(string, tag = "5")]
-    pub element_id: String,
-    /// The element type.
-    #[prost(enumeration = "ElementType", tag = "6")]
-    pub element_type: i32,
-    /// The wait state.
-    #[prost(message, required, tag = "7")]
-    pub wait: Wait,
-    /// Of a condition: new variables matter.
-    #[prost(bool, tag = "8")]
-    pub on_create: bool,
-    /// Of a condition: changed variables matter.
-    #[prost(bool, tag = "9")]
-    pub on_update: bool,
+skep_protocol::messages! {
+    /// One thing that an element instance waits for.
+    pub struct WaitState {
+        /// The element instance.
+        pub element_instance_key: Key = 1,
+        /// Which of its waits it is.
+        pub number: u32 = 2,
+        /// Its record.
+        pub record: ProcessInstanceRecord = 3,
+        /// The instance that a client started and that led to this one.
+        pub root_process_instance_key: Key = 4,
+        /// The element that goes on, which may be an event at another one.
+        pub element_id: String = 5,
+        /// The element type.
+        pub element_type: i32 = 6 [enum = ElementType],
+        /// The wait state.
+        pub wait: Wait = 7,
+        /// Of a condition: new variables matter.
+        pub on_create: bool = 8,
+        /// Of a condition: changed variables matter.
+        pub on_update: bool = 9,
+    }
 }
 
 impl Row for WaitState {
@@ -151,23 +142,20 @@ impl WaitState {
     }
 }
 
-/// How many instances of an element wait.
-#[derive(Clone, PartialEq, Message)]
-pub struct WaitCount {
-    /// The element.
-    #[prost(string, tag = "1")]
-    pub element_id: String,
-    /// Its instances.
-    #[prost(uint64, tag = "2")]
-    pub instances: u64,
-}
+skep_protocol::messages! {
+    /// How many instances of an element wait.
+    pub struct WaitCount {
+        /// The element.
+        pub element_id: String = 1,
+        /// Its instances.
+        pub instances: u64 = 2,
+    }
 
-/// The wait counts of a process instance, by element.
-#[derive(Clone, PartialEq, Message)]
-pub struct WaitCounts {
-    /// By their ids.
-    #[prost(message, repeated, tag = "1")]
-    pub elements: Vec<WaitCount>,
+    /// The wait counts of a process instance, by element.
+    pub struct WaitCounts {
+        /// By their ids.
+        pub elements: Vec<WaitCount> = 1,
+    }
 }
 
 /// The counting of those, under way.

@@ -1,6 +1,5 @@
 //! The wait states of element instances.
 
-use prost::Message;
 use skep_protocol::{JobKind, Key, ListenerEvent, NO_KEY};
 
 use crate::state::{Rows, State};
@@ -44,45 +43,34 @@ impl WaitKind {
     }
 }
 
-/// Something that an element instance waits for: that it can go on, or that an event at it happens.
-#[derive(Clone, PartialEq, Message)]
-pub struct Wait {
-    /// The kind of wait state.
-    #[prost(enumeration = "WaitKind", tag = "1")]
-    pub kind: i32,
-    /// The job, user task or called process instance.
-    #[prost(uint64, tag = "2")]
-    pub key: Key,
-    /// Job type, name of the message or signal, or the condition.
-    #[prost(string, tag = "3")]
-    pub name: String,
-    /// Correlation key of a message.
-    #[prost(string, tag = "4")]
-    pub correlation_key: String,
-    /// When a timer is due, or the backoff of a failed job ends, in epoch milliseconds; otherwise 0.
-    #[prost(int64, tag = "5")]
-    pub due_ms: i64,
-    /// Retries that a job has.
-    #[prost(int32, tag = "6")]
-    pub retries: i32,
-    /// The element that the event belongs to, which may be a boundary event; empty when not known.
-    #[prost(string, tag = "7")]
-    pub element_id: String,
-    /// The job kind.
-    #[prost(enumeration = "JobKind", tag = "8")]
-    pub job_kind: i32,
-    /// The event type of a listener job.
-    #[prost(enumeration = "ListenerEvent", tag = "9")]
-    pub listener_event: i32,
-    /// How often a timer still fires; -1 for ever.
-    #[prost(int32, tag = "10")]
-    pub repetitions: i32,
-    /// Due date of a user task, as it was given; empty when it has none.
-    #[prost(string, tag = "11")]
-    pub due_date: String,
-    /// Of a joining gateway: its incoming sequence flows that have no token yet.
-    #[prost(string, repeated, tag = "12")]
-    pub missing_flow_ids: Vec<String>,
+skep_protocol::messages! {
+    /// Something that an element instance waits for: that it can go on, or that an event at it happens.
+    pub struct Wait {
+        /// The kind of wait state.
+        pub kind: i32 = 1 [enum = WaitKind],
+        /// The job, user task or called process instance.
+        pub key: Key = 2,
+        /// Job type, name of the message or signal, or the condition.
+        pub name: String = 3,
+        /// Correlation key of a message.
+        pub correlation_key: String = 4,
+        /// When a timer is due, or the backoff of a failed job ends, in epoch milliseconds; otherwise 0.
+        pub due_ms: i64 = 5,
+        /// Retries that a job has.
+        pub retries: i32 = 6,
+        /// The element that the event belongs to, which may be a boundary event; empty when not known.
+        pub element_id: String = 7,
+        /// The job kind.
+        pub job_kind: i32 = 8 [enum = JobKind],
+        /// The event type of a listener job.
+        pub listener_event: i32 = 9 [enum = ListenerEvent],
+        /// How often a timer still fires; -1 for ever.
+        pub repetitions: i32 = 10,
+        /// Due date of a user task, as it was given; empty when it has none.
+        pub due_date: String = 11,
+        /// Of a joining gateway: its incoming sequence flows that have no token yet.
+        pub missing_flow_ids: Vec<String> = 12,
+    }
 }
 
 impl Wait {

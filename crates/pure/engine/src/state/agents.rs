@@ -4,25 +4,20 @@ use skep_protocol::{AgentHistoryRecord, AgentInstanceRecord, Key};
 
 use super::{Rows, State};
 
-/// An agent instance.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct AgentInstance {
-    /// Its last event, without the configuration.
-    #[prost(message, required, tag = "1")]
-    pub(crate) record: AgentInstanceRecord,
-    #[prost(int64, tag = "2")]
-    pub(crate) created_ms: i64,
-    #[prost(int64, tag = "3")]
-    pub(crate) updated_ms: i64,
-    /// Its committed and pending history items.
-    #[prost(uint64, tag = "4")]
-    pub(crate) items: u64,
-    /// Their bytes.
-    #[prost(uint64, tag = "5")]
-    pub(crate) bytes: u64,
-    /// The pending ones. They all belong to the last job, and to one lease on it.
-    #[prost(uint64, tag = "6")]
-    pub(crate) pending: u64,
+skep_protocol::messages! {
+    /// An agent instance.
+    pub(crate) struct AgentInstance {
+        /// Its last event, without the configuration.
+        pub(crate) record: AgentInstanceRecord = 1,
+        pub(crate) created_ms: i64 = 2,
+        pub(crate) updated_ms: i64 = 3,
+        /// Its committed and pending history items.
+        pub(crate) items: u64 = 4,
+        /// Their bytes.
+        pub(crate) bytes: u64 = 5,
+        /// The pending ones. They all belong to the last job, and to one lease on it.
+        pub(crate) pending: u64 = 6,
+    }
 }
 
 impl State {

@@ -4,17 +4,15 @@ use skep_protocol::{BusinessIdClaimIntent as Intent, BusinessIdClaimRecord, Key,
 
 use super::{MessageLock, Rows, State, TenantName};
 
-/// One side of a claim.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct Claim {
-    #[prost(message, required, tag = "1")]
-    pub(crate) record: BusinessIdClaimRecord,
-    /// The number of its last event's intent.
-    #[prost(uint32, tag = "2")]
-    pub(crate) last_intent: u32,
-    /// The time of that event.
-    #[prost(int64, tag = "3")]
-    pub(crate) since_ms: i64,
+skep_protocol::messages! {
+    /// One side of a claim.
+    pub(crate) struct Claim {
+        pub(crate) record: BusinessIdClaimRecord = 1,
+        /// The number of its last event's intent.
+        pub(crate) last_intent: u32 = 2,
+        /// The time of that event.
+        pub(crate) since_ms: i64 = 3,
+    }
 }
 
 impl Claim {

@@ -21,16 +21,14 @@ pub struct IdentityVersion {
     pub checksum: u64,
 }
 
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct IdentitySummary {
-    #[prost(message, required, tag = "1")]
-    pub(crate) version: IdentityVersion,
-    /// The number of rows of `identities`.
-    #[prost(uint64, tag = "2")]
-    pub(crate) rows: u64,
-    /// The role `admin` has had a member.
-    #[prost(bool, tag = "3")]
-    pub(crate) is_set_up: bool,
+skep_protocol::messages! {
+    pub(crate) struct IdentitySummary {
+        pub(crate) version: IdentityVersion = 1,
+        /// The number of rows of `identities`.
+        pub(crate) rows: u64 = 2,
+        /// The role `admin` has had a member.
+        pub(crate) is_set_up: bool = 3,
+    }
 }
 
 /// An entry of the change log that gateways follow.

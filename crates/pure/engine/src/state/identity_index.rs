@@ -13,14 +13,13 @@ use super::State;
 /// Key of the only row of `identity_index_progress`.
 pub(crate) const IDENTITY_INDEX_ROW: u8 = 0;
 
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct IdentityIndexProgress {
-    /// On partition 1, while a backfill is in progress: it continues after this entity.
-    #[prost(message, optional, tag = "1")]
-    pub(crate) cursor: Option<IdentityIndexEntry>,
-    /// A backfill has ended. A later one, for a new partition, does not reset this.
-    #[prost(bool, tag = "2")]
-    pub(crate) is_complete: bool,
+skep_protocol::messages! {
+    pub(crate) struct IdentityIndexProgress {
+        /// On partition 1, while a backfill is in progress: it continues after this entity.
+        pub(crate) cursor: Option<IdentityIndexEntry> = 1,
+        /// A backfill has ended. A later one, for a new partition, does not reset this.
+        pub(crate) is_complete: bool = 2,
+    }
 }
 
 impl State {

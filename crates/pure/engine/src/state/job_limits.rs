@@ -77,23 +77,17 @@ pub(crate) enum JobStage {
     Active = 2,
 }
 
-/// The place of a job in a pool. It outlasts a change of the limit or a migration, until the job changes its state.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct LimitedJob {
-    #[prost(message, required, tag = "1")]
-    name: TenantName,
-    #[prost(string, tag = "2")]
-    header: String,
-    #[prost(string, tag = "3")]
-    value: String,
-    #[prost(string, tag = "4")]
-    pub(crate) process_id: String,
-    #[prost(int64, tag = "5")]
-    rank: i64,
-    #[prost(enumeration = "JobStage", tag = "6")]
-    stage: i32,
-    #[prost(int64, tag = "7")]
-    pub(crate) admitted_ms: i64,
+skep_protocol::messages! {
+    /// The place of a job in a pool. It outlasts a change of the limit or a migration, until the job changes its state.
+    pub(crate) struct LimitedJob {
+        name: TenantName = 1,
+        header: String = 2,
+        value: String = 3,
+        pub(crate) process_id: String = 4,
+        rank: i64 = 5,
+        stage: i32 = 6 [enum = JobStage],
+        pub(crate) admitted_ms: i64 = 7,
+    }
 }
 
 impl LimitedJob {
@@ -106,35 +100,26 @@ impl LimitedJob {
     }
 }
 
-/// The result of the expression in a job's header. It is evaluated once.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct PoolValue {
-    #[prost(string, tag = "1")]
-    pub(crate) header: String,
-    #[prost(string, tag = "2")]
-    pub(crate) value: String,
-}
+skep_protocol::messages! {
+    /// The result of the expression in a job's header. It is evaluated once.
+    pub(crate) struct PoolValue {
+        pub(crate) header: String = 1,
+        pub(crate) value: String = 2,
+    }
 
-/// The jobs of a pool, and what partition 1 knows of them.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct JobPool {
-    #[prost(uint32, tag = "1")]
-    pub(crate) held: u32,
-    #[prost(uint32, tag = "2")]
-    pub(crate) admitted: u32,
-    #[prost(uint32, tag = "3")]
-    pub(crate) active: u32,
-    /// Permits since the last report.
-    #[prost(uint32, tag = "4")]
-    pub(crate) received: u32,
-    /// Activations since the last report, under a rate.
-    #[prost(uint32, tag = "5")]
-    started: u32,
-    #[prost(uint32, tag = "6")]
-    reported_held: u32,
-    /// The admitted and active jobs of the last report.
-    #[prost(uint32, tag = "7")]
-    reported_permits: u32,
+    /// The jobs of a pool, and what partition 1 knows of them.
+    pub(crate) struct JobPool {
+        pub(crate) held: u32 = 1,
+        pub(crate) admitted: u32 = 2,
+        pub(crate) active: u32 = 3,
+        /// Permits since the last report.
+        pub(crate) received: u32 = 4,
+        /// Activations since the last report, under a rate.
+        started: u32 = 5,
+        reported_held: u32 = 6,
+        /// The admitted and active jobs of the last report.
+        reported_permits: u32 = 7,
+    }
 }
 
 impl JobPool {

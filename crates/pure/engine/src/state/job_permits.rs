@@ -14,37 +14,28 @@ pub(crate) fn unenforced_key(name: &TenantName) -> (i64, TenantName, String) {
     (i64::MIN, name.clone(), String::new())
 }
 
-/// The permits of one pool.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct PermitLedger {
-    /// Ascending by partition.
-    #[prost(message, repeated, tag = "1")]
-    shares: Vec<Share>,
-    /// The sliding window of the rate, oldest first.
-    #[prost(message, repeated, tag = "2")]
-    window: Vec<Activations>,
-    /// The partition that got the last permit.
-    #[prost(uint32, tag = "3")]
-    last_partition: PartitionId,
-    /// Its time in `job_limits_due`.
-    #[prost(int64, optional, tag = "4")]
-    due_ms: Option<i64>,
-}
+skep_protocol::messages! {
+    /// The permits of one pool.
+    pub(crate) struct PermitLedger {
+        /// Ascending by partition.
+        shares: Vec<Share> = 1,
+        /// The sliding window of the rate, oldest first.
+        window: Vec<Activations> = 2,
+        /// The partition that got the last permit.
+        last_partition: PartitionId = 3,
+        /// Its time in `job_limits_due`.
+        due_ms: Option<i64> = 4,
+    }
 
-/// A partition's last report, and the permits that it was granted since.
-#[derive(Clone, PartialEq, prost::Message)]
-struct Share {
-    #[prost(uint32, tag = "1")]
-    partition_id: PartitionId,
-    #[prost(uint32, tag = "2")]
-    held: u32,
-    #[prost(uint32, tag = "3")]
-    admitted: u32,
-    #[prost(uint32, tag = "4")]
-    active: u32,
-    /// Permits that no report has accounted for.
-    #[prost(uint32, tag = "5")]
-    granted: u32,
+    /// A partition's last report, and the permits that it was granted since.
+    struct Share {
+        partition_id: PartitionId = 1,
+        held: u32 = 2,
+        admitted: u32 = 3,
+        active: u32 = 4,
+        /// Permits that no report has accounted for.
+        granted: u32 = 5,
+    }
 }
 
 impl Share {
@@ -62,13 +53,12 @@ impl Share {
     }
 }
 
-/// Activations that were reported in one slot of a window, with the time of the last report.
-#[derive(Clone, PartialEq, prost::Message)]
-struct Activations {
-    #[prost(int64, tag = "1")]
-    at_ms: i64,
-    #[prost(uint32, tag = "2")]
-    count: u32,
+skep_protocol::messages! {
+    /// Activations that were reported in one slot of a window, with the time of the last report.
+    struct Activations {
+        at_ms: i64 = 1,
+        count: u32 = 2,
+    }
 }
 
 impl Activations {

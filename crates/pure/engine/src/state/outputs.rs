@@ -5,18 +5,16 @@ use skep_feel::msgpack;
 
 use crate::limits::MULTI_INSTANCE_CHUNK;
 
-/// The outputs of one chunk of inner instances.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct Outputs {
-    /// Their numbers, from 1.
-    #[prost(uint32, repeated, tag = "1")]
-    pub(crate) loop_counters: Vec<u32>,
-    /// The output of each, as MessagePack.
-    #[prost(bytes = "bytes", repeated, tag = "2")]
-    pub(crate) values: Vec<Bytes>,
-    /// All outputs concatenated, once the chunk is full. The fields above then hold later overwrites.
-    #[prost(bytes = "bytes", tag = "3")]
-    pub(crate) all: Bytes,
+skep_protocol::messages! {
+    /// The outputs of one chunk of inner instances.
+    pub(crate) struct Outputs {
+        /// Their numbers, from 1.
+        pub(crate) loop_counters: Vec<u32> = 1,
+        /// The output of each, as MessagePack.
+        pub(crate) values: Vec<Bytes> = 2,
+        /// All outputs concatenated, once the chunk is full. The fields above then hold later overwrites.
+        pub(crate) all: Bytes = 3,
+    }
 }
 
 impl Outputs {

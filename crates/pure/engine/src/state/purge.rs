@@ -20,14 +20,13 @@ const TABLES_KEPT: &[&str] = &[
     "identity_summary",
 ];
 
-/// The last PURGED event of a partition.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct LastPurge {
-    #[prost(message, required, tag = "1")]
-    pub(crate) record: PurgeRecord,
-    /// On the partition that began it, the key of its distribution.
-    #[prost(uint64, tag = "2")]
-    pub(crate) key: Key,
+skep_protocol::messages! {
+    /// The last PURGED event of a partition.
+    pub(crate) struct LastPurge {
+        pub(crate) record: PurgeRecord = 1,
+        /// On the partition that began it, the key of its distribution.
+        pub(crate) key: Key = 2,
+    }
 }
 
 impl State {

@@ -10,30 +10,25 @@ use skep_protocol::{
 use super::{Shared, TenantName};
 use crate::value::buffers::refill;
 
-/// Counters of a partition.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub(crate) struct Meta {
-    /// Position of the last record.
-    #[prost(uint64, tag = "1")]
-    pub(crate) last_position: u64,
-    /// Counter part of the highest key so far.
-    #[prost(uint64, tag = "2")]
-    pub(crate) key_counter: u64,
-    /// Last CHECKPOINT, 0 when none: what a backup is called.
-    #[prost(uint64, tag = "3")]
-    pub(crate) checkpoint_id: u64,
-    /// Position of its CREATED event.
-    #[prost(uint64, tag = "4")]
-    pub(crate) checkpoint_position: u64,
-    /// How many partitions there are; 0 while it is the number that the cluster began with.
-    #[prost(uint32, tag = "5")]
-    pub(crate) partition_count: u32,
-    /// `last_position` when the state was restored from a backup; 0 when it never was.
-    #[prost(uint64, tag = "14")]
-    pub(crate) restored_position: u64,
-    /// `key_counter` at that time.
-    #[prost(uint64, tag = "15")]
-    pub(crate) restored_key_counter: u64,
+skep_protocol::messages! {
+    /// Counters of a partition.
+    #[derive(Eq)]
+    pub(crate) struct Meta {
+        /// Position of the last record.
+        pub(crate) last_position: u64 = 1,
+        /// Counter part of the highest key so far.
+        pub(crate) key_counter: u64 = 2,
+        /// Last CHECKPOINT, 0 when none: what a backup is called.
+        pub(crate) checkpoint_id: u64 = 3,
+        /// Position of its CREATED event.
+        pub(crate) checkpoint_position: u64 = 4,
+        /// How many partitions there are; 0 while it is the number that the cluster began with.
+        pub(crate) partition_count: u32 = 5,
+        /// `last_position` when the state was restored from a backup; 0 when it never was.
+        pub(crate) restored_position: u64 = 14,
+        /// `key_counter` at that time.
+        pub(crate) restored_key_counter: u64 = 15,
+    }
 }
 
 /// Lifecycle state of an element instance.
@@ -50,51 +45,38 @@ pub(crate) enum Lifecycle {
     Terminating = 3,
 }
 
-/// An element instance.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct ElementInstance {
-    #[prost(message, required, tag = "1")]
-    pub(crate) record: Shared<ProcessInstanceRecord>,
-    #[prost(enumeration = "Lifecycle", tag = "2")]
-    pub(crate) lifecycle: i32,
-    /// Element instances directly inside.
-    #[prost(uint32, tag = "3")]
-    pub(crate) children_active: u32,
-    /// Tokens directly inside that are on a sequence flow or wait at a join.
-    #[prost(uint32, tag = "4")]
-    pub(crate) flows_active: u32,
-    /// Its job, 0 when none.
-    #[prost(uint64, tag = "5")]
-    pub(crate) job_key: Key,
-    /// Process instance that it called, 0 when none.
-    #[prost(uint64, tag = "6")]
-    pub(crate) called_instance_key: Key,
-    /// A terminate end event or an interruption ends what is inside.
-    #[prost(bool, tag = "7")]
-    pub(crate) interrupted: bool,
-    /// When it was activated, epoch milliseconds; 0 for those that are older than this field.
-    #[prost(int64, tag = "8")]
-    pub(crate) started_ms: i64,
-    /// Its user task, 0 when none.
-    #[prost(uint64, tag = "9")]
-    pub(crate) user_task_key: Key,
-    /// An interrupting event sub-process took over: the others of this scope hear nothing any more.
-    #[prost(bool, tag = "10")]
-    pub(crate) event_taken: bool,
-    /// An ad-hoc sub-process completes when nothing runs in it.
-    #[prost(bool, tag = "11")]
-    pub(crate) is_done: bool,
-}
+skep_protocol::messages! {
+    /// An element instance.
+    pub(crate) struct ElementInstance {
+        pub(crate) record: Shared<ProcessInstanceRecord> = 1,
+        pub(crate) lifecycle: i32 = 2 [enum = Lifecycle],
+        /// Element instances directly inside.
+        pub(crate) children_active: u32 = 3,
+        /// Tokens directly inside that are on a sequence flow or wait at a join.
+        pub(crate) flows_active: u32 = 4,
+        /// Its job, 0 when none.
+        pub(crate) job_key: Key = 5,
+        /// Process instance that it called, 0 when none.
+        pub(crate) called_instance_key: Key = 6,
+        /// A terminate end event or an interruption ends what is inside.
+        pub(crate) interrupted: bool = 7,
+        /// When it was activated, epoch milliseconds; 0 for those that are older than this field.
+        pub(crate) started_ms: i64 = 8,
+        /// Its user task, 0 when none.
+        pub(crate) user_task_key: Key = 9,
+        /// An interrupting event sub-process took over: the others of this scope hear nothing any more.
+        pub(crate) event_taken: bool = 10,
+        /// An ad-hoc sub-process completes when nothing runs in it.
+        pub(crate) is_done: bool = 11,
+    }
 
-/// The instances of a multi-instance activity.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct MultiInstance {
-    /// How many there will be.
-    #[prost(uint32, tag = "1")]
-    pub(crate) instances: u32,
-    /// How many have completed.
-    #[prost(uint32, tag = "2")]
-    pub(crate) completed: u32,
+    /// The instances of a multi-instance activity.
+    pub(crate) struct MultiInstance {
+        /// How many there will be.
+        pub(crate) instances: u32 = 1,
+        /// How many have completed.
+        pub(crate) completed: u32 = 2,
+    }
 }
 
 /// How far an operation on many process instances is.
@@ -111,37 +93,28 @@ pub(crate) enum BatchState {
     Canceled = 3,
 }
 
-/// An operation on many process instances; the items are those of this partition.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct BatchOperation {
-    #[prost(message, required, tag = "1")]
-    pub(crate) record: BatchOperationRecord,
-    #[prost(enumeration = "BatchState", tag = "2")]
-    pub(crate) state: i32,
-    /// Items that had their turn.
-    #[prost(uint32, tag = "3")]
-    pub(crate) executed: u32,
-    /// Those of them that were refused.
-    #[prost(uint32, tag = "4")]
-    pub(crate) failed: u32,
-    /// When the next items are due, epoch milliseconds.
-    #[prost(int64, tag = "5")]
-    pub(crate) due_ms: i64,
-    /// When it began, epoch milliseconds.
-    #[prost(int64, tag = "6")]
-    pub(crate) started_ms: i64,
-    /// When it ended, epoch milliseconds; 0 while it has not.
-    #[prost(int64, tag = "7")]
-    pub(crate) ended_ms: i64,
-    /// Its items in this partition.
-    #[prost(uint32, tag = "8")]
-    pub(crate) items: u32,
-    /// From where on they have not had their turn.
-    #[prost(uint64, tag = "9")]
-    pub(crate) next_item: Key,
-    /// Several could not be done in one command.
-    #[prost(bool, tag = "10")]
-    pub(crate) one_by_one: bool,
+skep_protocol::messages! {
+    /// An operation on many process instances; the items are those of this partition.
+    pub(crate) struct BatchOperation {
+        pub(crate) record: BatchOperationRecord = 1,
+        pub(crate) state: i32 = 2 [enum = BatchState],
+        /// Items that had their turn.
+        pub(crate) executed: u32 = 3,
+        /// Those of them that were refused.
+        pub(crate) failed: u32 = 4,
+        /// When the next items are due, epoch milliseconds.
+        pub(crate) due_ms: i64 = 5,
+        /// When it began, epoch milliseconds.
+        pub(crate) started_ms: i64 = 6,
+        /// When it ended, epoch milliseconds; 0 while it has not.
+        pub(crate) ended_ms: i64 = 7,
+        /// Its items in this partition.
+        pub(crate) items: u32 = 8,
+        /// From where on they have not had their turn.
+        pub(crate) next_item: Key = 9,
+        /// Several could not be done in one command.
+        pub(crate) one_by_one: bool = 10,
+    }
 }
 
 impl BatchOperation {
@@ -154,15 +127,14 @@ impl BatchOperation {
     }
 }
 
-/// What became of an item.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct BatchOperationItem {
-    /// Why it was refused; empty when it was done.
-    #[prost(string, tag = "1")]
-    pub(crate) error_message: String,
-    /// When it had its turn, epoch milliseconds; 0 when it has not had one.
-    #[prost(int64, tag = "2")]
-    pub(crate) processed_ms: i64,
+skep_protocol::messages! {
+    /// What became of an item.
+    pub(crate) struct BatchOperationItem {
+        /// Why it was refused; empty when it was done.
+        pub(crate) error_message: String = 1,
+        /// When it had its turn, epoch milliseconds; 0 when it has not had one.
+        pub(crate) processed_ms: i64 = 2,
+    }
 }
 
 /// How far a user task is.
@@ -185,25 +157,20 @@ pub(crate) enum UserTaskState {
     Canceling = 6,
 }
 
-/// A user task.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct UserTask {
-    #[prost(message, required, tag = "1")]
-    pub(crate) record: UserTaskRecord,
-    #[prost(enumeration = "UserTaskState", tag = "2")]
-    pub(crate) state: i32,
-    /// What it becomes when its listeners allow it.
-    #[prost(message, optional, tag = "3")]
-    pub(crate) next: Option<UserTaskRecord>,
-    /// Those of all processes that are asked, as they were when the change was announced.
-    #[prost(message, repeated, tag = "4")]
-    pub(crate) global_listeners: Vec<GlobalListenerRecord>,
-    /// Variables that are set when its listeners allow it: where; the values are in `next`.
-    #[prost(message, optional, tag = "5")]
-    pub(crate) document: Option<VariableDocumentRecord>,
-    /// The key of that, 0 when none.
-    #[prost(uint64, tag = "6")]
-    pub(crate) document_key: Key,
+skep_protocol::messages! {
+    /// A user task.
+    pub(crate) struct UserTask {
+        pub(crate) record: UserTaskRecord = 1,
+        pub(crate) state: i32 = 2 [enum = UserTaskState],
+        /// What it becomes when its listeners allow it.
+        pub(crate) next: Option<UserTaskRecord> = 3,
+        /// Those of all processes that are asked, as they were when the change was announced.
+        pub(crate) global_listeners: Vec<GlobalListenerRecord> = 4,
+        /// Variables that are set when its listeners allow it: where; the values are in `next`.
+        pub(crate) document: Option<VariableDocumentRecord> = 5,
+        /// The key of that, 0 when none.
+        pub(crate) document_key: Key = 6,
+    }
 }
 
 impl UserTask {
@@ -244,14 +211,13 @@ impl ElementInstance {
     }
 }
 
-/// A variable.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct Variable {
-    #[prost(uint64, tag = "1")]
-    pub(crate) key: Key,
-    /// MessagePack.
-    #[prost(bytes = "bytes", tag = "2")]
-    pub(crate) value: Bytes,
+skep_protocol::messages! {
+    /// A variable.
+    pub(crate) struct Variable {
+        pub(crate) key: Key = 1,
+        /// MessagePack.
+        pub(crate) value: Bytes = 2,
+    }
 }
 
 /// State of a job.
@@ -268,13 +234,12 @@ pub(crate) enum JobState {
     ErrorThrown = 3,
 }
 
-/// A job.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct Job {
-    #[prost(message, required, tag = "1")]
-    pub(crate) record: JobRecord,
-    #[prost(enumeration = "JobState", tag = "2")]
-    pub(crate) state: i32,
+skep_protocol::messages! {
+    /// A job.
+    pub(crate) struct Job {
+        pub(crate) record: JobRecord = 1,
+        pub(crate) state: i32 = 2 [enum = JobState],
+    }
 }
 
 impl Job {
@@ -299,18 +264,15 @@ impl Job {
     }
 }
 
-/// The lock of an instance that a message with a correlation key started.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct MessageLock {
-    #[prost(string, tag = "1")]
-    pub(crate) bpmn_process_id: String,
-    #[prost(string, tag = "2")]
-    pub(crate) correlation_key: String,
-    /// The message that started the instance; 0 after a migration, or when an earlier release wrote the lock.
-    #[prost(uint64, tag = "3")]
-    pub(crate) message_key: Key,
-    #[prost(string, tag = "4")]
-    pub(crate) tenant_id: String,
+skep_protocol::messages! {
+    /// The lock of an instance that a message with a correlation key started.
+    pub(crate) struct MessageLock {
+        pub(crate) bpmn_process_id: String = 1,
+        pub(crate) correlation_key: String = 2,
+        /// The message that started the instance; 0 after a migration, or when an earlier release wrote the lock.
+        pub(crate) message_key: Key = 3,
+        pub(crate) tenant_id: String = 4,
+    }
 }
 
 impl MessageLock {
@@ -320,28 +282,23 @@ impl MessageLock {
     }
 }
 
-/// A subscription on the message's side.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct MessageSubscription {
-    #[prost(message, required, tag = "1")]
-    pub(crate) record: Shared<MessageSubscriptionRecord>,
-    /// Messages that the instance's side has not answered yet, oldest first.
-    #[prost(message, repeated, tag = "2")]
-    pub(crate) correlating: Vec<CorrelatingMessage>,
-    /// Messages that were ever sent to it.
-    #[prost(uint64, tag = "3")]
-    pub(crate) sequence: u64,
-}
+skep_protocol::messages! {
+    /// A subscription on the message's side.
+    pub(crate) struct MessageSubscription {
+        pub(crate) record: Shared<MessageSubscriptionRecord> = 1,
+        /// Messages that the instance's side has not answered yet, oldest first.
+        pub(crate) correlating: Vec<CorrelatingMessage> = 2,
+        /// Messages that were ever sent to it.
+        pub(crate) sequence: u64 = 3,
+    }
 
-/// The buffered messages that a subscription has yet to take.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct MessageBacklog {
-    /// The subscription. The backlog begins after its `message_key`.
-    #[prost(message, required, tag = "1")]
-    pub(crate) record: MessageSubscriptionRecord,
-    /// When the backlog arose, epoch milliseconds. Messages with an earlier deadline are not part of it.
-    #[prost(int64, tag = "2")]
-    pub(crate) since_ms: i64,
+    /// The buffered messages that a subscription has yet to take.
+    pub(crate) struct MessageBacklog {
+        /// The subscription. The backlog begins after its `message_key`.
+        pub(crate) record: MessageSubscriptionRecord = 1,
+        /// When the backlog arose, epoch milliseconds. Messages with an earlier deadline are not part of it.
+        pub(crate) since_ms: i64 = 2,
+    }
 }
 
 impl MessageBacklog {
@@ -353,15 +310,13 @@ impl MessageBacklog {
     }
 }
 
-/// A message on its way to a subscription; it may expire meanwhile, so its variables are kept.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct CorrelatingMessage {
-    #[prost(uint64, tag = "1")]
-    pub(crate) message_key: Key,
-    #[prost(bytes = "bytes", tag = "2")]
-    pub(crate) variables: Bytes,
-    #[prost(uint64, tag = "3")]
-    pub(crate) sequence: u64,
+skep_protocol::messages! {
+    /// A message on its way to a subscription; it may expire meanwhile, so its variables are kept.
+    pub(crate) struct CorrelatingMessage {
+        pub(crate) message_key: Key = 1,
+        pub(crate) variables: Bytes = 2,
+        pub(crate) sequence: u64 = 3,
+    }
 }
 
 /// State of a subscription on the instance's side.
@@ -376,22 +331,18 @@ pub(crate) enum SubscriptionState {
     Closing = 2,
 }
 
-/// A subscription on the instance's side.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct ProcessMessageSubscription {
-    #[prost(message, required, tag = "1")]
-    pub(crate) record: Shared<ProcessMessageSubscriptionRecord>,
-    #[prost(enumeration = "SubscriptionState", tag = "2")]
-    pub(crate) state: i32,
-    /// Every correlation up to this number was taken: one that comes late comes again.
-    #[prost(uint64, tag = "3")]
-    pub(crate) taken_up_to: u64,
-    /// Numbers above it that were taken too, while one before them is on its way.
-    #[prost(uint64, repeated, tag = "4")]
-    pub(crate) taken_above: Vec<u64>,
-    /// The message's side has not confirmed the latest change of the process id.
-    #[prost(bool, tag = "5")]
-    pub(crate) is_migrating: bool,
+skep_protocol::messages! {
+    /// A subscription on the instance's side.
+    pub(crate) struct ProcessMessageSubscription {
+        pub(crate) record: Shared<ProcessMessageSubscriptionRecord> = 1,
+        pub(crate) state: i32 = 2 [enum = SubscriptionState],
+        /// Every correlation up to this number was taken: one that comes late comes again.
+        pub(crate) taken_up_to: u64 = 3,
+        /// Numbers above it that were taken too, while one before them is on its way.
+        pub(crate) taken_above: Vec<u64> = 4,
+        /// The message's side has not confirmed the latest change of the process id.
+        pub(crate) is_migrating: bool = 5,
+    }
 }
 
 impl ProcessMessageSubscription {
@@ -425,41 +376,31 @@ impl ProcessMessageSubscription {
     }
 }
 
-/// The answer to a creation that carried an operation reference, kept for a retry.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct Creation {
-    #[prost(uint64, tag = "1")]
-    pub(crate) process_instance_key: Key,
-    #[prost(uint64, tag = "2")]
-    pub(crate) process_definition_key: Key,
-    #[prost(uint32, tag = "3")]
-    pub(crate) version: u32,
-    /// Hash of the request, so that a reference used for something else is no retry.
-    #[prost(uint64, tag = "4")]
-    pub(crate) fingerprint: u64,
-}
+skep_protocol::messages! {
+    /// The answer to a creation that carried an operation reference, kept for a retry.
+    pub(crate) struct Creation {
+        pub(crate) process_instance_key: Key = 1,
+        pub(crate) process_definition_key: Key = 2,
+        pub(crate) version: u32 = 3,
+        /// Hash of the request, so that a reference used for something else is no retry.
+        pub(crate) fingerprint: u64 = 4,
+    }
 
-/// A distribution that a partition has not acknowledged.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct PendingDistribution {
-    /// The one before it to the same partition; 0 when there was none, or none is known.
-    #[prost(uint64, tag = "1")]
-    pub(crate) predecessor: Key,
-    /// Since when, epoch milliseconds.
-    #[prost(int64, tag = "2")]
-    pub(crate) since_ms: i64,
-}
+    /// A distribution that a partition has not acknowledged.
+    pub(crate) struct PendingDistribution {
+        /// The one before it to the same partition; 0 when there was none, or none is known.
+        pub(crate) predecessor: Key = 1,
+        /// Since when, epoch milliseconds.
+        pub(crate) since_ms: i64 = 2,
+    }
 
-/// A new partition that does not have everything yet.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct Bootstrap {
-    /// Definitions up to this one are distributed to it.
-    #[prost(uint64, tag = "1")]
-    pub(crate) definitions_up_to: Key,
-    /// The last distribution with which they are.
-    #[prost(uint64, tag = "2")]
-    pub(crate) last_distribution_key: Key,
-    /// That were all.
-    #[prost(bool, tag = "3")]
-    pub(crate) complete: bool,
+    /// A new partition that does not have everything yet.
+    pub(crate) struct Bootstrap {
+        /// Definitions up to this one are distributed to it.
+        pub(crate) definitions_up_to: Key = 1,
+        /// The last distribution with which they are.
+        pub(crate) last_distribution_key: Key = 2,
+        /// That were all.
+        pub(crate) complete: bool = 3,
+    }
 }

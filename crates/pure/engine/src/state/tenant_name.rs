@@ -5,17 +5,17 @@ use super::key::{KeyBytes, TableKey};
 /// Begins the bytes of a name outside the default tenant. No UTF-8 text begins with it, and it sorts last.
 const OTHER_TENANT: u8 = 0xff;
 
-/// A process id, message name or similar, and the tenant that it belongs to.
-///
-/// In the default tenant its bytes are those of the name alone, as a key and as a value. Data from before
-/// multi-tenancy is therefore the default tenant's.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, prost::Message)]
-pub(crate) struct TenantName {
-    // First, because the fields sort as the key bytes do.
-    #[prost(string, tag = "2")]
-    tenant_id: String,
-    #[prost(string, tag = "1")]
-    name: String,
+skep_protocol::messages! {
+    /// A process id, message name or similar, and the tenant that it belongs to.
+    ///
+    /// In the default tenant its bytes are those of the name alone, as a key and as a value. Data from before
+    /// multi-tenancy is therefore the default tenant's.
+    #[derive(Eq, PartialOrd, Ord)]
+    pub(crate) struct TenantName {
+        // First, because the fields sort as the key bytes do.
+        tenant_id: String = 2,
+        name: String = 1,
+    }
 }
 
 impl TenantName {

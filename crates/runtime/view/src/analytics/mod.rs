@@ -14,21 +14,19 @@ use crate::schema::MINUTE_MS;
 
 pub use histogram::Histogram;
 
-/// The analytics of one process definition. Times are epoch milliseconds, and whole minutes.
-#[derive(Clone, Copy, PartialEq, Eq, Message)]
-pub struct AnalyticsQuery {
-    /// The key of the definition.
-    #[prost(uint64, tag = "1")]
-    pub definition: u64,
-    /// The start of the range and of its first bucket, inclusive.
-    #[prost(int64, tag = "2")]
-    pub from_ms: i64,
-    /// The end of the range, exclusive. It may shorten the last bucket.
-    #[prost(int64, tag = "3")]
-    pub to_ms: i64,
-    /// The width of a bucket of the series.
-    #[prost(int64, tag = "4")]
-    pub step_ms: i64,
+skep_protocol::messages! {
+    /// The analytics of one process definition. Times are epoch milliseconds, and whole minutes.
+    #[derive(Copy, Eq)]
+    pub struct AnalyticsQuery {
+        /// The key of the definition.
+        pub definition: u64 = 1,
+        /// The start of the range and of its first bucket, inclusive.
+        pub from_ms: i64 = 2,
+        /// The end of the range, exclusive. It may shorten the last bucket.
+        pub to_ms: i64 = 3,
+        /// The width of a bucket of the series.
+        pub step_ms: i64 = 4,
+    }
 }
 
 impl AnalyticsQuery {
@@ -91,15 +89,15 @@ impl Analytics {
     }
 }
 
-/// Counts and durations of the instances of a process or an element.
-#[derive(Clone, PartialEq, Eq, Message)]
-pub struct Metrics {
-    /// The counts.
-    #[prost(message, required, tag = "1")]
-    pub counts: Counts,
-    /// The durations of completed process instances, or of completed and canceled element instances.
-    #[prost(message, required, tag = "2")]
-    pub durations: Histogram,
+skep_protocol::messages! {
+    /// Counts and durations of the instances of a process or an element.
+    #[derive(Eq)]
+    pub struct Metrics {
+        /// The counts.
+        pub counts: Counts = 1,
+        /// The durations of completed process instances, or of completed and canceled element instances.
+        pub durations: Histogram = 2,
+    }
 }
 
 impl Metrics {
@@ -113,21 +111,19 @@ impl Metrics {
     }
 }
 
-/// Events, each counted at its own time.
-#[derive(Clone, Copy, PartialEq, Eq, Message)]
-pub struct Counts {
-    /// Instances that started.
-    #[prost(int64, tag = "1")]
-    pub started: i64,
-    /// Instances that completed.
-    #[prost(int64, tag = "2")]
-    pub completed: i64,
-    /// Instances that were terminated.
-    #[prost(int64, tag = "3")]
-    pub canceled: i64,
-    /// Incidents that were raised.
-    #[prost(int64, tag = "4")]
-    pub incidents: i64,
+skep_protocol::messages! {
+    /// Events, each counted at its own time.
+    #[derive(Copy, Eq)]
+    pub struct Counts {
+        /// Instances that started.
+        pub started: i64 = 1,
+        /// Instances that completed.
+        pub completed: i64 = 2,
+        /// Instances that were terminated.
+        pub canceled: i64 = 3,
+        /// Incidents that were raised.
+        pub incidents: i64 = 4,
+    }
 }
 
 impl Counts {

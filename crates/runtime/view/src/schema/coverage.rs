@@ -1,52 +1,43 @@
 //! Coverage: which part of a partition's history a database lacks. Replicas compare it to decide which one copies from which,
 //! and when one may leave the cluster.
 
-use prost::Message;
 use rusqlite::Connection;
 
-/// The history that a view lacks. The default lacks nothing.
-#[derive(Clone, PartialEq, Eq, Message)]
-pub struct Coverage {
-    /// Ranges of the log that it never saw: ascending, and not adjacent.
-    #[prost(message, repeated, tag = "1")]
-    pub gaps: Vec<Gap>,
-    /// Instances that ended up to this time were deleted to free space; epoch milliseconds.
-    #[prost(int64, optional, tag = "2")]
-    pub evicted_ms: Option<i64>,
-}
+skep_protocol::messages! {
+    /// The history that a view lacks. The default lacks nothing.
+    #[derive(Eq)]
+    pub struct Coverage {
+        /// Ranges of the log that it never saw: ascending, and not adjacent.
+        pub gaps: Vec<Gap> = 1,
+        /// Instances that ended up to this time were deleted to free space; epoch milliseconds.
+        pub evicted_ms: Option<i64> = 2,
+    }
 
-/// A range of positions.
-#[derive(Clone, Copy, PartialEq, Eq, Message)]
-pub struct Gap {
-    /// The position before the range.
-    #[prost(uint64, tag = "1")]
-    pub after: u64,
-    /// Its last position.
-    #[prost(uint64, tag = "2")]
-    pub last: u64,
-}
+    /// A range of positions.
+    #[derive(Copy, Eq)]
+    pub struct Gap {
+        /// The position before the range.
+        pub after: u64 = 1,
+        /// Its last position.
+        pub last: u64 = 2,
+    }
 
-/// A view's description of its database, for other replicas and the coordinator.
-#[derive(Clone, PartialEq, Eq, Message)]
-pub struct Inventory {
-    /// The history that it lacks.
-    #[prost(message, required, tag = "1")]
-    pub coverage: Coverage,
-    /// Its size on disk.
-    #[prost(uint64, tag = "2")]
-    pub bytes: u64,
-    /// It has detected a gap, and does not follow the log yet.
-    #[prost(bool, tag = "3")]
-    pub is_rebuilding: bool,
-    /// It knows a replica that has more history.
-    #[prost(bool, tag = "4")]
-    pub is_outdone: bool,
-    /// Every other replica has confirmed that it cannot fill the gaps. Earlier releases never say so.
-    #[prost(bool, tag = "5")]
-    pub are_gaps_confirmed: bool,
-    /// Its disk has no room for the database of a replica that has more.
-    #[prost(bool, tag = "6")]
-    pub needs_space: bool,
+    /// A view's description of its database, for other replicas and the coordinator.
+    #[derive(Eq)]
+    pub struct Inventory {
+        /// The history that it lacks.
+        pub coverage: Coverage = 1,
+        /// Its size on disk.
+        pub bytes: u64 = 2,
+        /// It has detected a gap, and does not follow the log yet.
+        pub is_rebuilding: bool = 3,
+        /// It knows a replica that has more history.
+        pub is_outdone: bool = 4,
+        /// Every other replica has confirmed that it cannot fill the gaps. Earlier releases never say so.
+        pub are_gaps_confirmed: bool = 5,
+        /// Its disk has no room for the database of a replica that has more.
+        pub needs_space: bool = 6,
+    }
 }
 
 impl Coverage {

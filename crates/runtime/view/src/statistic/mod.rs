@@ -157,12 +157,12 @@ fn members(value: &Value) -> Vec<String> {
     serde_json::from_str(string(value)).unwrap_or_default()
 }
 
-/// A group of a statistic.
-#[derive(Clone, PartialEq, Message)]
-pub struct Group {
-    /// The value of each column.
-    #[prost(message, repeated, tag = "1")]
-    pub values: Vec<Value>,
+skep_protocol::messages! {
+    /// A group of a statistic.
+    pub struct Group {
+        /// The value of each column.
+        pub values: Vec<Value> = 1,
+    }
 }
 
 impl Row for Group {

@@ -8,7 +8,6 @@ mod message;
 mod subscribers;
 
 use bytes::Bytes;
-use prost::Message;
 use skep_protocol::Key;
 
 pub(super) use self::message::MessageScan;
@@ -64,58 +63,44 @@ pub enum ReasonCode {
     NoSubscription = 19,
 }
 
-/// A subscription or start event that a reason is about. Fields that do not apply are empty.
-#[derive(Clone, PartialEq, Message)]
-pub struct Recipient {
-    /// The process id.
-    #[prost(string, tag = "1")]
-    pub bpmn_process_id: String,
-    /// The instance that waits, or that blocks a start event.
-    #[prost(uint64, tag = "2")]
-    pub process_instance_key: Key,
-    /// Whether that instance is suspended.
-    #[prost(bool, tag = "3")]
-    pub is_suspended: bool,
-    /// The event.
-    #[prost(string, tag = "4")]
-    pub element_id: String,
-    /// The message name that it waits for.
-    #[prost(string, tag = "5")]
-    pub message_name: String,
-    /// The correlation key that it waits for.
-    #[prost(string, tag = "6")]
-    pub correlation_key: String,
-    /// The business id of the subscription.
-    #[prost(string, tag = "7")]
-    pub business_id: String,
-    /// Its tenant; empty for the default one.
-    #[prost(string, tag = "8")]
-    pub tenant_id: String,
-    /// How a similar name or correlation key differs, such as `CASE`.
-    #[prost(string, repeated, tag = "9")]
-    pub differences: Vec<String>,
-}
+skep_protocol::messages! {
+    /// A subscription or start event that a reason is about. Fields that do not apply are empty.
+    pub struct Recipient {
+        /// The process id.
+        pub bpmn_process_id: String = 1,
+        /// The instance that waits, or that blocks a start event.
+        pub process_instance_key: Key = 2,
+        /// Whether that instance is suspended.
+        pub is_suspended: bool = 3,
+        /// The event.
+        pub element_id: String = 4,
+        /// The message name that it waits for.
+        pub message_name: String = 5,
+        /// The correlation key that it waits for.
+        pub correlation_key: String = 6,
+        /// The business id of the subscription.
+        pub business_id: String = 7,
+        /// Its tenant; empty for the default one.
+        pub tenant_id: String = 8,
+        /// How a similar name or correlation key differs, such as `CASE`.
+        pub differences: Vec<String> = 9,
+    }
 
-/// The recipients with one code.
-#[derive(Clone, PartialEq, Message)]
-pub struct Reason {
-    /// The code.
-    #[prost(enumeration = "ReasonCode", tag = "1")]
-    pub code: i32,
-    /// How many recipients it applies to.
-    #[prost(uint64, tag = "2")]
-    pub count: u64,
-    /// The first of them.
-    #[prost(message, repeated, tag = "3")]
-    pub examples: Vec<Recipient>,
-}
+    /// The recipients with one code.
+    pub struct Reason {
+        /// The code.
+        pub code: i32 = 1 [enum = ReasonCode],
+        /// How many recipients it applies to.
+        pub count: u64 = 2,
+        /// The first of them.
+        pub examples: Vec<Recipient> = 3,
+    }
 
-/// At most one reason for each code.
-#[derive(Clone, PartialEq, Message)]
-pub struct Reasons {
-    /// Ascending by code.
-    #[prost(message, repeated, tag = "1")]
-    pub items: Vec<Reason>,
+    /// At most one reason for each code.
+    pub struct Reasons {
+        /// Ascending by code.
+        pub items: Vec<Reason> = 1,
+    }
 }
 
 impl Reasons {
@@ -149,35 +134,28 @@ impl Reasons {
     }
 }
 
-/// A message, and where it has gone.
-#[derive(Clone, PartialEq, Message)]
-pub struct Deliveries {
-    /// The message; without a key if there is none.
-    #[prost(message, required, tag = "1")]
-    pub message: BufferedMessage,
-    /// The ids of the processes that have taken it, or to which it is in flight.
-    #[prost(string, repeated, tag = "2")]
-    pub correlated: Vec<String>,
-    /// The ids of the processes that have it in a backlog.
-    #[prost(string, repeated, tag = "3")]
-    pub queued: Vec<String>,
-    /// The element instances that it was sent to. Their subscriptions may still be open.
-    #[prost(uint64, repeated, tag = "4")]
-    pub receivers: Vec<Key>,
-}
+skep_protocol::messages! {
+    /// A message, and where it has gone.
+    pub struct Deliveries {
+        /// The message; without a key if there is none.
+        pub message: BufferedMessage = 1,
+        /// The ids of the processes that have taken it, or to which it is in flight.
+        pub correlated: Vec<String> = 2,
+        /// The ids of the processes that have it in a backlog.
+        pub queued: Vec<String> = 3,
+        /// The element instances that it was sent to. Their subscriptions may still be open.
+        pub receivers: Vec<Key> = 4,
+    }
 
-/// What the partition of a message knows about it.
-#[derive(Clone, PartialEq, Message)]
-pub struct Diagnosis {
-    /// The query for all partitions.
-    #[prost(message, required, tag = "1")]
-    pub deliveries: Deliveries,
-    /// The variables of the message.
-    #[prost(bytes = "bytes", tag = "2")]
-    pub variables: Bytes,
-    /// Deliveries in flight, and start events.
-    #[prost(message, required, tag = "3")]
-    pub reasons: Reasons,
+    /// What the partition of a message knows about it.
+    pub struct Diagnosis {
+        /// The query for all partitions.
+        pub deliveries: Deliveries = 1,
+        /// The variables of the message.
+        pub variables: Bytes = 2,
+        /// Deliveries in flight, and start events.
+        pub reasons: Reasons = 3,
+    }
 }
 
 fn may_read_process(lookup: &Lookup<'_>, tenant_id: &str, bpmn_process_id: &str) -> bool {

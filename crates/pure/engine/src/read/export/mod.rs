@@ -38,61 +38,46 @@ pub enum ExportKind {
     Holds = 6,
 }
 
-/// A query of one tenant. It has no access rule: the gateway checks the caller's permissions on all resources.
-#[derive(Clone, PartialEq, Message)]
-pub struct ExportQuery {
-    /// What it returns.
-    #[prost(enumeration = "ExportKind", tag = "1")]
-    pub kind: i32,
-    /// Empty for the default tenant.
-    #[prost(string, tag = "2")]
-    pub tenant_id: String,
-    /// See [`ExportKind`].
-    #[prost(uint64, tag = "3")]
-    pub key: Key,
-    /// See [`ExportKind`].
-    #[prost(string, tag = "4")]
-    pub name: String,
-    /// See [`ExportKind`].
-    #[prost(string, repeated, tag = "5")]
-    pub source_keys: Vec<String>,
-}
+skep_protocol::messages! {
+    /// A query of one tenant. It has no access rule: the gateway checks the caller's permissions on all resources.
+    pub struct ExportQuery {
+        /// What it returns.
+        pub kind: i32 = 1 [enum = ExportKind],
+        /// Empty for the default tenant.
+        pub tenant_id: String = 2,
+        /// See [`ExportKind`].
+        pub key: Key = 3,
+        /// See [`ExportKind`].
+        pub name: String = 4,
+        /// See [`ExportKind`].
+        pub source_keys: Vec<String> = 5,
+    }
 
-/// A root process instance.
-#[derive(Clone, PartialEq, Message)]
-pub struct Exported {
-    /// Its key.
-    #[prost(uint64, tag = "1")]
-    pub process_instance_key: Key,
-    /// Its key in the source of an import.
-    #[prost(string, tag = "2")]
-    pub source_key: String,
-    /// `None` if it cannot be exported in its present state.
-    #[prost(message, optional, tag = "3")]
-    pub hierarchy: Option<Hierarchy>,
-    /// Why not; with a hierarchy, what that leaves out.
-    #[prost(string, tag = "4")]
-    pub reason: String,
-}
+    /// A root process instance.
+    pub struct Exported {
+        /// Its key.
+        pub process_instance_key: Key = 1,
+        /// Its key in the source of an import.
+        pub source_key: String = 2,
+        /// `None` if it cannot be exported in its present state.
+        pub hierarchy: Option<Hierarchy> = 3,
+        /// Why not; with a hierarchy, what that leaves out.
+        pub reason: String = 4,
+    }
 
-/// The result of an [`ExportQuery`]. It may be empty although more follows.
-#[derive(Clone, PartialEq, Message)]
-pub struct ExportPage {
-    /// Root process instances.
-    #[prost(message, repeated, tag = "1")]
-    pub items: Vec<Exported>,
-    /// Each with its files and its `import`.
-    #[prost(message, repeated, tag = "2")]
-    pub deployments: Vec<DeploymentRecord>,
-    /// The `key` of the query for the next page; 0 at the end.
-    #[prost(uint64, tag = "3")]
-    pub next: Key,
-    /// Buffered messages, under their keys here.
-    #[prost(message, repeated, tag = "4")]
-    pub messages: Vec<MessageImportRecord>,
-    /// Imported process definitions whose start events are closed.
-    #[prost(message, repeated, tag = "5")]
-    pub holds: Vec<DefinitionHoldRecord>,
+    /// The result of an [`ExportQuery`]. It may be empty although more follows.
+    pub struct ExportPage {
+        /// Root process instances.
+        pub items: Vec<Exported> = 1,
+        /// Each with its files and its `import`.
+        pub deployments: Vec<DeploymentRecord> = 2,
+        /// The `key` of the query for the next page; 0 at the end.
+        pub next: Key = 3,
+        /// Buffered messages, under their keys here.
+        pub messages: Vec<MessageImportRecord> = 4,
+        /// Imported process definitions whose start events are closed.
+        pub holds: Vec<DefinitionHoldRecord> = 5,
+    }
 }
 
 /// An export in progress. One hierarchy is always read within one slice, so it is consistent.

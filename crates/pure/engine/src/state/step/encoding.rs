@@ -36,55 +36,36 @@ impl Queued {
     }
 }
 
-/// Bytes of a step.
-#[derive(Clone, PartialEq, Message)]
-struct StepRecord {
-    #[prost(uint32, tag = "1")]
-    kind: u32,
-    #[prost(uint64, tag = "2")]
-    key: Key,
-    #[prost(string, tag = "3")]
-    element_id: String,
-    #[prost(bytes = "bytes", optional, tag = "4")]
-    variables: Option<Bytes>,
-    #[prost(uint64, tag = "5")]
-    other_key: Key,
-    #[prost(string, tag = "6")]
-    text: String,
-    #[prost(int64, tag = "7")]
-    time_ms: i64,
-    #[prost(int32, tag = "8")]
-    count: i32,
-    #[prost(int64, optional, tag = "9")]
-    other_time_ms: Option<i64>,
-    #[prost(uint32, tag = "10")]
-    elements: u32,
-    #[prost(uint32, tag = "11")]
-    idle: u32,
-    #[prost(uint32, tag = "12")]
-    hops: u32,
-    #[prost(string, tag = "13")]
-    lane: String,
-    #[prost(uint64, tag = "14")]
-    parked_by: Key,
-    #[prost(bool, tag = "15")]
-    is_modification: bool,
-    #[prost(string, tag = "16")]
-    tenant_id: String,
-}
+skep_protocol::messages! {
+    /// Bytes of a step.
+    struct StepRecord {
+        kind: u32 = 1,
+        key: Key = 2,
+        element_id: String = 3,
+        variables: Option<Bytes> = 4,
+        other_key: Key = 5,
+        text: String = 6,
+        time_ms: i64 = 7,
+        count: i32 = 8,
+        other_time_ms: Option<i64> = 9,
+        elements: u32 = 10,
+        idle: u32 = 11,
+        hops: u32 = 12,
+        lane: String = 13,
+        parked_by: Key = 14,
+        is_modification: bool = 15,
+        tenant_id: String = 16,
+    }
 
-/// The fields of an encoded step that the scheduler reads.
-#[derive(Clone, PartialEq, Message)]
-pub(crate) struct Scheduling {
-    /// See [`Path::hops`].
-    #[prost(uint32, tag = "12")]
-    pub(crate) hops: u32,
-    /// The queue of the batch: the id of the root process, or the name of a signal. The tenant is the batch's.
-    #[prost(string, tag = "13")]
-    pub(crate) lane: String,
-    /// The element instance whose incident blocks the batch, 0 when none.
-    #[prost(uint64, tag = "14")]
-    pub(crate) parked_by: Key,
+    /// The fields of an encoded step that the scheduler reads.
+    pub(crate) struct Scheduling {
+        /// See [`Path::hops`].
+        pub(crate) hops: u32 = 12,
+        /// The queue of the batch: the id of the root process, or the name of a signal. The tenant is the batch's.
+        pub(crate) lane: String = 13,
+        /// The element instance whose incident blocks the batch, 0 when none.
+        pub(crate) parked_by: Key = 14,
+    }
 }
 
 impl Scheduling {
