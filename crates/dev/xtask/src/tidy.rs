@@ -55,6 +55,11 @@ impl Tree {
         folder.strip_prefix(&self.root).unwrap_or(folder)
     }
 
+    /// The text of a file; empty if it is missing or binary.
+    fn text(&self, path: &str) -> &str {
+        self.source(path).and_then(Source::text).unwrap_or("")
+    }
+
     /// The file at this path below the root, if there is one.
     fn source(&self, path: &str) -> Option<&Source> {
         self.sources.iter().find(|source| source.path == Path::new(path))

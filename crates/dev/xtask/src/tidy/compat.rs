@@ -19,15 +19,11 @@ fn tables(tree: &Tree) -> [Table; 2] {
     let is_module = |path: &Path| path.parent() == Some(Path::new(ROUTES));
     let modules = tree.sources.iter().filter(|it| is_module(&it.path) && !it.is_test());
     let endpoints = modules.filter_map(|it| it.text()).flat_map(endpoints).collect();
-    [("REST v2", ROUTES, endpoints), ("gRPC", CALLS, calls(text(tree, CALLS)))]
-}
-
-fn text<'a>(tree: &'a Tree, path: &str) -> &'a str {
-    tree.source(path).and_then(|source| source.text()).unwrap_or("")
+    [("REST v2", ROUTES, endpoints), ("gRPC", CALLS, calls(tree.text(CALLS)))]
 }
 
 pub(super) fn check(tree: &Tree, offences: &mut Vec<String>) {
-    let page = text(tree, PAGE);
+    let page = tree.text(PAGE);
     let tests = tree.sources.iter().filter(|source| source.is_test());
     let tests: String = tests.filter_map(|source| source.text()).collect();
     let names = plain(&tests);
@@ -53,7 +49,7 @@ pub(super) fn check(tree: &Tree, offences: &mut Vec<String>) {
 
 /// Gives what has no row one of its own, at the end of its table; people put it where it belongs and say more.
 pub(super) fn fix(tree: &Tree) -> Result<(), String> {
-    let mut page = text(tree, PAGE).to_owned();
+    let mut page = tree.text(PAGE).to_owned();
     for (heading, _, there) in tables(tree) {
         let told = told(&page, heading, 1);
         let rows = there.difference(&told).map(|name| format!("| `{name}` | |\n"));

@@ -23,7 +23,7 @@ pub(super) fn check(tree: &Tree, offences: &mut Vec<String>) -> Result<(), Strin
             }
         }
     }
-    let ratchet = tree.source(RATCHET).and_then(|source| source.text()).unwrap_or("");
+    let ratchet = tree.text(RATCHET);
     let listed = listed(ratchet)?;
     compare(&long, &listed, offences);
     Ok(())

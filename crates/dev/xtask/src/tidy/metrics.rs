@@ -8,7 +8,7 @@ use super::source::Source;
 const PAGE: &str = "docs/reference/metrics.md";
 
 pub(super) fn check(tree: &Tree, offences: &mut Vec<String>) {
-    let page = tree.source(PAGE).and_then(|source| source.text()).unwrap_or("");
+    let page = tree.text(PAGE);
     let told: BTreeSet<&str> = names(page, '`').collect();
     let mut counted = BTreeSet::new();
     let counts = |source: &&Source| {
