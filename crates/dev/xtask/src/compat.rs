@@ -21,20 +21,16 @@ use crate::workspace;
 use skep_system_tests::server::{Ports, Server};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 pub(crate) use options::Options;
-use toolchains::{
-    go_build, go_run, maven_compile, maven_run, node_install, node_run, python_install, python_run,
-};
 
 /// A client of the field: where its program is, what it needs, how it runs.
 #[derive(Clone, Copy)]
 pub(crate) struct Suite {
     name: &'static str,
-    /// Programs that have to be installed, with the argument that makes them print their version.
-    tools: &'static [(&'static str, &'static str)],
+    /// Programs that have to be installed.
+    tools: &'static [&'static str],
     prepare: fn(&Places) -> Outcome,
     run: fn(&Places) -> Command,
     /// Arguments with which it only searches for what it has just created, if it can.
@@ -50,14 +46,49 @@ pub(crate) struct Suite {
 }
 
 impl Suite {
+    /// A client in [`CLIENTS`] that runs against any server.
+    const fn new(
+        name: &'static str,
+        tools: &'static [&'static str],
+        prepare: fn(&Places) -> Outcome,
+        run: fn(&Places) -> Command,
+    ) -> Self {
+        Self {
+            name,
+            tools,
+            prepare,
+            run,
+            searches: None,
+            server_flags: &[],
+            has_protected_server: false,
+            parent: CLIENTS,
+            is_worker: false,
+        }
+    }
+
+    const fn java(name: &'static str) -> Self {
+        Self::new(name, &["java", "mvn"], toolchains::maven_compile, toolchains::maven_run)
+    }
+
+    const fn node(name: &'static str) -> Self {
+        Self::new(name, &["node", "npm"], toolchains::node_install, toolchains::node_run)
+    }
+
+    const fn python(name: &'static str) -> Self {
+        Self::new(name, &["python3"], toolchains::python_install, toolchains::python_run)
+    }
+
+    const fn go(name: &'static str) -> Self {
+        Self::new(name, &["go"], toolchains::go_build, toolchains::go_run)
+    }
+
     pub(crate) fn name(&self) -> &'static str {
         self.name
     }
 
     /// The first required program that is not installed.
     pub(crate) fn missing_tool(&self) -> Option<&'static str> {
-        let missing = self.tools.iter().find(|(tool, version)| !shell::is_installed(tool, version));
-        missing.map(|(tool, _)| *tool)
+        toolchains::missing(self.tools)
     }
 
     /// Installs the dependencies and builds the program below `target`.
@@ -77,121 +108,25 @@ impl Suite {
 /// The folder of the programs for official clients.
 const CLIENTS: &str = "tests/compat";
 
+/// The server flags of a suite that starts servers from `SKEP_BINARY`, and so cannot run against an existing one.
+const OWN_SERVERS: &[&str] = &["--in-memory"];
+
 const SUITES: [Suite; 13] = [
-    Suite {
-        name: "java-8.5",
-        tools: &[("java", "-version"), ("mvn", "-v")],
-        prepare: maven_compile,
-        run: maven_run,
-        searches: None,
-        server_flags: &[],
-        has_protected_server: false,
-        parent: CLIENTS,
-        is_worker: false,
-    },
-    Suite {
-        name: "java-8.9",
-        tools: &[("java", "-version"), ("mvn", "-v")],
-        prepare: maven_compile,
-        run: maven_run,
-        searches: Some(&["-Dexec.args=searches"]),
-        server_flags: &[],
-        has_protected_server: false,
-        parent: CLIENTS,
-        is_worker: false,
-    },
+    Suite::java("java-8.5"),
+    Suite { searches: Some(&["-Dexec.args=searches"]), ..Suite::java("java-8.9") },
     process_test::SUITE,
-    Suite {
-        name: "node",
-        tools: &[("node", "-v"), ("npm", "-v")],
-        prepare: node_install,
-        run: node_run,
-        searches: Some(&["searches"]),
-        server_flags: &[],
-        has_protected_server: false,
-        parent: CLIENTS,
-        is_worker: false,
-    },
-    Suite {
-        name: "python",
-        tools: &[("python3", "-V")],
-        prepare: python_install,
-        run: python_run,
-        searches: None,
-        server_flags: &[],
-        has_protected_server: false,
-        parent: CLIENTS,
-        is_worker: false,
-    },
-    Suite {
-        name: "python-rest",
-        tools: &[("python3", "-V")],
-        prepare: python_install,
-        run: python_run,
-        searches: Some(&[]),
-        server_flags: &[],
-        has_protected_server: false,
-        parent: CLIENTS,
-        is_worker: false,
-    },
-    Suite {
-        name: "go",
-        tools: &[("go", "version")],
-        prepare: go_build,
-        run: go_run,
-        searches: None,
-        server_flags: &[],
-        has_protected_server: false,
-        parent: CLIENTS,
-        is_worker: false,
-    },
-    Suite {
-        name: "contract",
-        tools: &[("python3", "-V")],
-        prepare: python_install,
-        run: python_run,
-        searches: None,
-        server_flags: &[],
-        has_protected_server: true,
-        parent: CLIENTS,
-        is_worker: false,
-    },
-    Suite {
-        name: "camunda8",
-        tools: &[("python3", "-V"), ("curl", "--version")],
-        prepare: python_install,
-        run: python_run,
-        searches: None,
-        // It starts its servers from `SKEP_BINARY`, so it cannot run against an existing one.
-        server_flags: &["--in-memory"],
-        has_protected_server: false,
-        parent: CLIENTS,
-        is_worker: false,
-    },
-    Suite {
-        name: "mcp",
-        tools: &[("python3", "-V")],
-        prepare: python_install,
-        run: python_run,
-        searches: None,
-        // It starts its servers from `SKEP_BINARY`, so it cannot run against an existing one.
-        server_flags: &["--in-memory"],
-        has_protected_server: false,
-        parent: CLIENTS,
-        is_worker: false,
-    },
+    Suite { searches: Some(&["searches"]), ..Suite::node("node") },
+    Suite::python("python"),
+    Suite { searches: Some(&[]), ..Suite::python("python-rest") },
+    Suite::go("go"),
+    Suite { has_protected_server: true, ..Suite::python("contract") },
+    Suite { tools: &["python3", "curl"], server_flags: OWN_SERVERS, ..Suite::python("camunda8") },
+    Suite { server_flags: OWN_SERVERS, ..Suite::python("mcp") },
     connector_runtime::SUITE,
     Suite {
-        name: "connectors",
-        tools: &[("python3", "-V"), ("openssl", "version")],
-        prepare: python_install,
-        run: python_run,
-        searches: None,
-        // It starts further servers from `SKEP_BINARY`, so it cannot run against an existing one.
-        server_flags: &["--in-memory"],
-        has_protected_server: false,
-        parent: CLIENTS,
-        is_worker: false,
+        tools: &["python3", "openssl"],
+        server_flags: OWN_SERVERS,
+        ..Suite::python("connectors")
     },
     email::SUITE,
 ];
@@ -205,7 +140,7 @@ pub(crate) struct Places {
 }
 
 /// An address of a server that is there already, instead of one that is started here.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 struct Against {
     grpc: String,
     rest: String,
@@ -224,8 +159,6 @@ struct Session<'a> {
     binary: &'a Path,
     against: Option<&'a Against>,
     searches: Option<u32>,
-    /// A suite's lines stay together.
-    terminal: Mutex<()>,
 }
 
 /// How a suite ended.
@@ -267,7 +200,6 @@ fn run_suites(options: &Options, against: Option<&Against>) -> Outcome {
         binary: &binary,
         against,
         searches: options.searches,
-        terminal: Mutex::new(()),
     };
     let run_one = |suite: &Suite| (suite.name, run_suite(suite, &session));
     // One server is shared by nobody else, and a server that is there already by one at a time.
@@ -332,15 +264,11 @@ fn run_suite(suite: &Suite, session: &Session<'_>) -> Verdict {
             Some(against) => execute(suite, &places, session, against),
             None => execute_on_own_server(suite, &places, session),
         });
-    conclude(suite.name, outcome, session)
+    conclude(suite.name, outcome)
 }
 
 /// Prints a suite's output and reads its summary.
-fn conclude(
-    name: &str,
-    outcome: Result<(String, Duration), String>,
-    session: &Session<'_>,
-) -> Verdict {
+fn conclude(name: &str, outcome: Result<(String, Duration), String>) -> Verdict {
     let (text, verdict) = match outcome {
         Ok((text, time)) => match last_counts(&text) {
             Some((passed, failed)) => (text, Verdict::Ran { passed, failed, time }),
@@ -353,9 +281,8 @@ fn conclude(
         },
         Err(message) => (String::new(), Verdict::Broken(message)),
     };
-    let _quiet = session.terminal.lock();
-    println!("--- {name}");
-    print!("{text}");
+    // One call, so that a suite's lines stay together.
+    print!("--- {name}\n{text}");
     verdict
 }
 
@@ -415,12 +342,8 @@ fn execute(
         .env("SKEP_BINARY", session.binary)
         .env("SKEP_COMPAT_MODELS", session.root.join("models/compat"))
         .stdin(Stdio::null());
-    if let Some(management) = &against.management {
-        command.env("SKEP_MANAGEMENT_ADDRESS", management);
-    }
-    if let Some(gateways) = &against.gateways {
-        command.env("SKEP_COMPAT_GATEWAYS", gateways);
-    }
+    command.envs(against.management.iter().map(|it| ("SKEP_MANAGEMENT_ADDRESS", it)));
+    command.envs(against.gateways.iter().map(|it| ("SKEP_COMPAT_GATEWAYS", it)));
     if let Some((address, password_file)) = &against.protected {
         command.env("SKEP_COMPAT_PROTECTED_ADDRESS", address);
         command.env("SKEP_COMPAT_PASSWORD_FILE", password_file);

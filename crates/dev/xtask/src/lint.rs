@@ -79,13 +79,14 @@ fn python(places: &Places) -> Outcome {
         command.args([action, "--no-cache", "--config"]).arg(&config);
         command
     };
-    let tests = PYTHON_TESTS.map(|file| workspace::root().join(file));
+    let root = workspace::root();
+    let tests = PYTHON_TESTS.map(|file| root.join(file));
     run_quietly(ruff("check", places).args(["--ignore", "ANN"]).args(tests))?;
     // These suites are checked as strictly as the example, but not the folders that they import from.
     for (program, imported) in [
         (places, ""),
-        (&operaton::install(&places.target)?, ""),
-        (&placement::install(&places.target)?, "../contract:../camunda8"),
+        (&operaton::SUITE.build(&root, &places.target)?, ""),
+        (&placement::SUITE.build(&root, &places.target)?, "../contract:../camunda8"),
     ] {
         run_quietly(&mut ruff("check", program))?;
         run_quietly(ruff("format", program).arg("--diff"))?;

@@ -39,9 +39,7 @@ impl LocalCluster {
     fn start(binary: &Path, folder: PathBuf, netns: bool) -> Result<Self, String> {
         let cluster = Self { binary: binary.to_owned(), folder };
         let mut arguments = vec!["start", "--plan", "production-s"];
-        if netns {
-            arguments.push("--netns");
-        }
+        arguments.extend(netns.then_some("--netns"));
         cluster.ask(&arguments)?;
         Ok(cluster)
     }
@@ -56,14 +54,8 @@ impl LocalCluster {
             .iter()
             .filter(|node| node["kind"] == "gateway")
             .map(|node| {
-                let against = Against {
-                    grpc: text(node, "grpc"),
-                    rest: text(node, "rest"),
-                    management: None,
-                    gateways: None,
-                    protected: None,
-                };
-                (text(node, "name"), against)
+                let (grpc, rest) = (text(node, "grpc"), text(node, "rest"));
+                (text(node, "name"), Against { grpc, rest, ..Against::default() })
             })
             .collect();
         if gateways.is_empty() {

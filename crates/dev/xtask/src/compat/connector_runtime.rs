@@ -3,21 +3,16 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::{CLIENTS, Places, Suite, toolchains};
+use super::{Places, Suite, toolchains};
 use crate::shell::run_quietly;
 
-pub(super) const SUITE: Suite = Suite {
-    name: "connector-runtime",
-    tools: &[("mvn", "-v")],
+pub(super) const SUITE: Suite = Suite::new(
+    "connector-runtime",
+    &["mvn"],
     // The compiler is the linter: the POM has `-Xlint:all -Werror`.
-    prepare: |places| run_quietly(&mut maven(places, "compile")),
-    run: |places| maven(places, "exec:exec"),
-    searches: None,
-    server_flags: &[],
-    has_protected_server: false,
-    parent: CLIENTS,
-    is_worker: false,
-};
+    |places| run_quietly(&mut maven(places, "compile")),
+    |places| maven(places, "exec:exec"),
+);
 
 /// The Java release that the runtime is compiled for.
 const JAVA_RELEASE: u32 = 21;

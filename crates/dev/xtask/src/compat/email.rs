@@ -1,11 +1,10 @@
 //! The suite for the e-mail connectors: checks of the `connectors` suite that need GreenMail, and so Java.
 
-use super::{CLIENTS, Places, Suite, toolchains};
+use super::{OWN_SERVERS, Places, Suite, toolchains};
 use crate::shell::run_quietly;
 
 pub(super) const SUITE: Suite = Suite {
-    name: "connectors-email",
-    tools: &[("python3", "-V"), ("openssl", "version"), ("java", "-version"), ("mvn", "-v")],
+    tools: &["python3", "openssl", "java", "mvn"],
     prepare: |places| {
         toolchains::python_install(&checks(places))?;
         run_quietly(toolchains::maven(places, "compile").arg("dependency:copy-dependencies"))
@@ -15,12 +14,8 @@ pub(super) const SUITE: Suite = Suite {
         command.arg("email").env("GREENMAIL_BUILD", places.made.join("target"));
         command
     },
-    searches: None,
-    // It starts further servers from `SKEP_BINARY`, so it cannot run against an existing one.
-    server_flags: &["--in-memory"],
-    has_protected_server: false,
-    parent: CLIENTS,
-    is_worker: false,
+    server_flags: OWN_SERVERS,
+    ..Suite::python("connectors-email")
 };
 
 /// With the sources of the `connectors` suite.

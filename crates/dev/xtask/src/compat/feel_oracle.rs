@@ -5,22 +5,12 @@
 
 use std::ffi::OsString;
 
-use super::{CLIENTS, Places, Suite, connector_runtime, toolchains};
+use super::{Places, Suite, connector_runtime, toolchains};
 use crate::shell::{self, Outcome};
 use crate::workspace;
 
 /// The driver. Its build is also its lint check: `javac -Xlint:all -Werror`.
-pub(crate) const DRIVER: Suite = Suite {
-    name: "feel-scala",
-    tools: &[("java", "-version"), ("mvn", "-v")],
-    prepare: toolchains::maven_compile,
-    run: |_| oracle(),
-    searches: None,
-    server_flags: &[],
-    has_protected_server: false,
-    parent: CLIENTS,
-    is_worker: false,
-};
+pub(crate) const DRIVER: Suite = Suite { run: |_| oracle(), ..Suite::java("feel-scala") };
 
 /// Arguments of `cargo xtask feel-oracle`.
 #[derive(clap::Args)]
@@ -42,9 +32,7 @@ pub(crate) struct Options {
 
 /// Runs the oracle with its output shown.
 pub(crate) fn run(options: &Options) -> Outcome {
-    if let Some(tool) = DRIVER.missing_tool() {
-        return Err(format!("the FEEL oracle needs {tool}, which is not installed"));
-    }
+    toolchains::require("the FEEL oracle", DRIVER.tools)?;
     let target = workspace::target()?;
     let places = DRIVER.build(&workspace::root(), &target)?;
     let mut command = (DRIVER.run)(&places);

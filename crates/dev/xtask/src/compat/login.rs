@@ -7,12 +7,11 @@ mod clients;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use super::{Session, Verdict, conclude};
+use super::{Session, Verdict, conclude, toolchains};
 use crate::keycloak::{self, Keycloak};
 use crate::profile::Profile;
 use crate::shell::{self, Outcome, run_quietly};
@@ -44,26 +43,15 @@ pub(crate) fn run(options: &Options) -> Outcome {
         let known = clients::CASES.map(|case| case.name).join(", ");
         return Err(format!("--only matches no case; there are {known}, {CONSOLE}"));
     }
-    let tools = [("java", "-version"), ("mvn", "-v"), ("curl", "-V")];
-    let missing = tools.into_iter().find(|(tool, flag)| !shell::is_installed(tool, flag));
-    if let Some(tool) = missing
-        .map(|(tool, _)| tool)
-        .or_else(|| cases.iter().find_map(|case| case.suite.missing_tool()))
-    {
-        return Err(format!("the login test needs {tool}, which is not installed"));
-    }
+    let mut tools = vec!["java", "mvn", "curl"];
+    tools.extend(cases.iter().flat_map(|case| case.suite.tools.iter().copied()));
+    toolchains::require("the login test", &tools)?;
 
     let root = workspace::root();
     let target = workspace::target()?;
     let binary = Profile::Debug.build_unless(options.binary.as_deref())?;
-    let session = Session {
-        root: &root,
-        target: &target,
-        binary: &binary,
-        against: None,
-        searches: None,
-        terminal: Mutex::new(()),
-    };
+    let session =
+        Session { root: &root, target: &target, binary: &binary, against: None, searches: None };
     let builds = cases.iter().map(|case| case.suite.build(&root, &target));
     let builds = builds.collect::<Result<Vec<_>, _>>()?;
     let setup = Setup::create(&session)?;
@@ -143,7 +131,7 @@ impl<'a> Setup<'a> {
     ) -> (&'static str, Verdict) {
         let started = Instant::now();
         let report = self.serve(name).and_then(|(_server, node)| case(&node));
-        (name, conclude(name, report.map(|text| (text, started.elapsed())), self.session))
+        (name, conclude(name, report.map(|text| (text, started.elapsed()))))
     }
 
     fn serve(&self, name: &str) -> Result<(Server, Node), String> {

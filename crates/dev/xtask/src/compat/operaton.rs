@@ -2,12 +2,14 @@
 //!
 //! The suite builds and starts Operaton itself, and starts its own Skep servers.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use super::{CLIENTS, Places, toolchains};
+use super::{Suite, toolchains};
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::workspace;
+
+pub(crate) const SUITE: Suite = Suite::python("operaton");
 
 /// Arguments of `cargo xtask operaton-test`.
 #[derive(clap::Args)]
@@ -43,14 +45,10 @@ pub(crate) struct Options {
 
 /// Runs the suite with its output shown.
 pub(crate) fn run(options: &Options) -> Outcome {
-    let tools = [("python3", "-V"), ("java", "-version"), ("mvn", "-v"), ("curl", "-V")];
-    let missing = tools.into_iter().find(|(tool, flag)| !shell::is_installed(tool, flag));
-    if let Some((tool, _)) = missing {
-        return Err(format!("the Operaton test needs {tool}, which is not installed"));
-    }
+    toolchains::require("the Operaton test", &["python3", "java", "mvn", "curl"])?;
     let target = workspace::target()?;
     let binary = Profile::Debug.build_unless(options.binary.as_deref())?;
-    let places = install(&target)?;
+    let places = SUITE.build(&workspace::root(), &target)?;
     let mut command = toolchains::python_run(&places);
     command
         .env("SKEP_BINARY", binary)
@@ -62,22 +60,9 @@ pub(crate) fn run(options: &Options) -> Outcome {
         .arg(format!("--sample={}", options.sample))
         .arg("--output")
         .arg(&places.made);
-    if let Some(only) = &options.only {
-        command.arg("--only").arg(only);
-    }
+    command.args(options.only.iter().flat_map(|only| ["--only", only]));
     if let Some(folder) = &options.replay {
         command.arg("--replay").arg(folder);
     }
     shell::run(&mut command)
-}
-
-/// Installs the suite's Python packages below `target`.
-pub(crate) fn install(target: &Path) -> Result<Places, String> {
-    let places = Places {
-        sources: workspace::root().join(CLIENTS).join("operaton"),
-        made: target.join("compat/operaton"),
-        target: target.to_owned(),
-    };
-    toolchains::python_install(&places)?;
-    Ok(places)
 }

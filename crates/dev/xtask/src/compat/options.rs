@@ -54,6 +54,6 @@ impl Options {
     /// The server that is there already.
     pub(super) fn against(&self) -> Option<Against> {
         let (grpc, rest) = self.against_grpc.clone().zip(self.against_rest.clone())?;
-        Some(Against { grpc, rest, management: None, gateways: None, protected: None })
+        Some(Against { grpc, rest, ..Against::default() })
     }
 }

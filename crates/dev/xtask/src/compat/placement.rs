@@ -1,12 +1,14 @@
 //! `cargo xtask placement-test`: compares one partition with three, in `tests/compat/placement`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
-use super::{CLIENTS, Places, toolchains};
+use super::{Suite, toolchains};
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::workspace;
+
+pub(crate) const SUITE: Suite = Suite::python("placement");
 
 /// Arguments of `cargo xtask placement-test`.
 #[derive(clap::Args)]
@@ -21,11 +23,9 @@ pub(crate) struct Options {
 
 /// Runs the unit tests of the comparison, and then the scenarios. The suite starts its own servers.
 pub(crate) fn run(options: &Options) -> Outcome {
-    if !shell::is_installed("python3", "-V") {
-        return Err("the placement test needs python3, which is not installed".to_owned());
-    }
+    toolchains::require("the placement test", &["python3"])?;
     let target = workspace::target()?;
-    let places = install(&target)?;
+    let places = SUITE.build(&workspace::root(), &target)?;
     shell::run(
         Command::new(places.made.join("venv/bin/python"))
             .args(["-B", "-m", "unittest", "discover", "--start-directory", "tests"])
@@ -34,19 +34,6 @@ pub(crate) fn run(options: &Options) -> Outcome {
     let binary = Profile::Debug.build_unless(options.binary.as_deref())?;
     let mut command = toolchains::python_run(&places);
     command.env("SKEP_BINARY", binary);
-    if let Some(only) = &options.only {
-        command.arg("--only").arg(only);
-    }
+    command.args(options.only.iter().flat_map(|only| ["--only", only]));
     shell::run(&mut command)
-}
-
-/// Installs the suite's Python packages below `target`.
-pub(crate) fn install(target: &Path) -> Result<Places, String> {
-    let places = Places {
-        sources: workspace::root().join(CLIENTS).join("placement"),
-        made: target.join("compat/placement"),
-        target: target.to_owned(),
-    };
-    toolchains::python_install(&places)?;
-    Ok(places)
 }

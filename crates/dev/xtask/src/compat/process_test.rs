@@ -6,16 +6,12 @@ use super::{Places, Suite, toolchains};
 use crate::shell::run_quietly;
 
 pub(super) const SUITE: Suite = Suite {
-    name: "spring-boot",
-    tools: &[("java", "-version"), ("mvn", "-v")],
     // The compiler is the linter: the POM has `-Xlint:all -Werror`.
     prepare: |places| run_quietly(&mut toolchains::maven(places, "test-compile")),
     run,
-    searches: None,
     server_flags: &["--virtual-time"],
-    has_protected_server: false,
     parent: "examples",
-    is_worker: false,
+    ..Suite::java("spring-boot")
 };
 
 /// Not quiet: Surefire prints its summary at the level INFO.

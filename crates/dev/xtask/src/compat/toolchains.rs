@@ -4,7 +4,23 @@ use std::path::Path;
 use std::process::Command;
 
 use super::Places;
-use crate::shell::{Outcome, run_quietly};
+use crate::shell::{self, Outcome, run_quietly};
+
+/// The first of these programs that is not installed.
+pub(super) fn missing(tools: &[&'static str]) -> Option<&'static str> {
+    let version_argument = |tool: &str| match tool {
+        "java" => "-version",
+        "go" | "openssl" => "version",
+        _ => "--version",
+    };
+    tools.iter().copied().find(|tool| !shell::is_installed(tool, version_argument(tool)))
+}
+
+/// Fails if a program that `task` needs is not installed.
+pub(super) fn require(task: &str, tools: &[&'static str]) -> Outcome {
+    missing(tools)
+        .map_or(Ok(()), |tool| Err(format!("{task} needs {tool}, which is not installed")))
+}
 
 /// Whether what was installed from `recipe` is still that; `remember` is called after installing.
 fn is_installed_from(recipe: &Path, made: &Path) -> bool {

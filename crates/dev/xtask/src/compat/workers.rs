@@ -30,38 +30,33 @@ const EXIT_CODES_GRACEFUL: [i32; 2] = [0, 143];
 
 const RUST_EXAMPLE: &str = "payment_worker";
 
-pub(crate) const JAVA: Suite = worker(
-    "java-worker",
-    &[("java", "-version"), ("mvn", "-v")],
-    toolchains::maven_compile,
-    toolchains::maven_run,
-);
+pub(crate) const JAVA: Suite = worker(Suite::java("java-worker"));
 
-pub(crate) const PYTHON: Suite =
-    worker("python-worker", &[("python3", "-V")], toolchains::python_install, |places| {
+pub(crate) const PYTHON: Suite = worker(Suite {
+    run: |places| {
         let mut command = Command::new(places.made.join("venv/bin/python"));
         command.arg(places.sources.join("worker.py"));
         command
-    });
+    },
+    ..Suite::python("python-worker")
+});
 
-pub(crate) const NODE: Suite = worker(
-    "node-worker",
-    &[("node", "-v"), ("npm", "-v")],
-    |places| {
+pub(crate) const NODE: Suite = worker(Suite {
+    prepare: |places| {
         toolchains::node_install(places)?;
         run_quietly(Command::new("npm").args(["run", "build"]).current_dir(&places.made))
     },
-    |places| {
+    run: |places| {
         let mut command = Command::new("node");
         command.arg(places.made.join("dist/worker.js"));
         command
     },
-);
+    ..Suite::node("node-worker")
+});
 
-pub(crate) const GO: Suite =
-    worker("go-worker", &[("go", "version")], toolchains::go_build, toolchains::go_run);
+pub(crate) const GO: Suite = worker(Suite::go("go-worker"));
 
-const RUST: Suite = worker(
+const RUST: Suite = worker(Suite::new(
     "rust-worker",
     &[],
     // `--workspace` selects the features of `cargo xtask test`, so both share their dependencies.
@@ -70,27 +65,12 @@ const RUST: Suite = worker(
         run_quietly(shell::cargo(&workspace::root()).args(arguments))
     },
     |places| Command::new(places.target.join("debug/examples").join(RUST_EXAMPLE)),
-);
+));
 
 pub(super) const SUITES: [Suite; 5] = [JAVA, PYTHON, NODE, GO, RUST];
 
-const fn worker(
-    name: &'static str,
-    tools: &'static [(&'static str, &'static str)],
-    prepare: fn(&Places) -> Outcome,
-    run: fn(&Places) -> Command,
-) -> Suite {
-    Suite {
-        name,
-        tools,
-        prepare,
-        run,
-        searches: None,
-        server_flags: &[],
-        has_protected_server: false,
-        parent: "examples",
-        is_worker: true,
-    }
+const fn worker(program: Suite) -> Suite {
+    Suite { parent: "examples", is_worker: true, ..program }
 }
 
 pub(super) type Check<'a> = (&'a str, &'a dyn Fn(&mut Fixture<'_>) -> Outcome);
