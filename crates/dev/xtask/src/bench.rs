@@ -7,7 +7,6 @@ mod brokers;
 mod compare;
 mod counts;
 mod endurance;
-mod figures;
 mod import;
 mod load;
 mod long_running;
@@ -126,6 +125,14 @@ impl Options {
         self.only.is_empty() || self.only.iter().any(|part| name.contains(part))
     }
 
+    /// Prints a table, and writes it to `--output`.
+    fn finish(&self, table: &str) -> Outcome {
+        println!("{table}");
+        let Some(file) = &self.output else { return Ok(()) };
+        std::fs::write(file, table)
+            .map_err(|error| format!("cannot write {}: {error}", file.display()))
+    }
+
     /// Rejects the combinations that depend on the kind of `--against`.
     fn validate(&self) -> Outcome {
         let is_address = self.against.is_some() && self.revision().is_none();
@@ -184,30 +191,27 @@ pub(crate) fn run(options: Options) -> Outcome {
         let (seconds, instances) = (options.seconds, options.instances);
         let root = options.binary.is_none().then_some(root.as_path());
         let measured = Measured { root, binary: &binary, load: &load, seconds, instances };
-        return finish(&measured.run()?, options.output.as_deref());
+        return options.finish(&measured.run()?);
     }
     if options.sizing.sizing {
         let table = sizing::run(&binary, &load, &options)?;
-        return finish(&table, options.output.as_deref());
+        return options.finish(&table);
     }
     if options.long_running {
-        return finish(
-            &long_running::run(&binary, &load.folder, &options)?,
-            options.output.as_deref(),
-        );
+        return options.finish(&long_running::run(&binary, &load.folder, &options)?);
     }
     if let Some(count) = options.import {
         let (table, verdict) =
             import::run(&binary, &load.folder, options.sizing.first_port, count)?;
-        return finish(&table, options.output.as_deref()).and(verdict);
+        return options.finish(&table).and(verdict);
     }
     if options.access {
         let table =
             access::run(&binary, options.baseline.as_deref(), &load, &target, options.seconds)?;
-        return finish(&table, options.output.as_deref());
+        return options.finish(&table);
     }
     if let Some(minutes) = options.drift {
-        return finish(&endurance::drift(&binary, &load, minutes)?, options.output.as_deref());
+        return options.finish(&endurance::drift(&binary, &load, minutes)?);
     }
     let mut builds = vec![("Skep", binary.clone())];
     if let Some(commit) = &commit {
@@ -223,16 +227,6 @@ pub(crate) fn run(options: Options) -> Outcome {
     } else {
         single_server::run(binary, &load, &options)
     };
-    finish(&table, options.output.as_deref())?;
+    options.finish(&table)?;
     if options.check { counts::check(&table, &page::section(&root, page::COUNTS)?) } else { Ok(()) }
-}
-
-/// Shows a table, and writes it into the file that was asked for.
-fn finish(table: &str, output: Option<&Path>) -> Outcome {
-    println!("{table}");
-    match output {
-        Some(file) => std::fs::write(file, table)
-            .map_err(|error| format!("cannot write {}: {error}", file.display())),
-        None => Ok(()),
-    }
 }

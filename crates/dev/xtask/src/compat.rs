@@ -208,19 +208,12 @@ fn run_suites(options: &Options, against: Option<&Against>) -> Outcome {
     } else {
         // The connector suites, and building the example workers, would starve the client suites, which have timeouts.
         let group = |suite: &Suite| (suite.is_worker, suite.name.starts_with("connector"));
-        let groups = suites.chunk_by(|one, next| group(one) == group(next));
-        let run_group = |group: &[Suite]| -> Vec<_> {
-            std::thread::scope(|scope| {
-                let threads: Vec<_> =
-                    group.iter().map(|suite| scope.spawn(|| run_one(suite))).collect();
-                threads.into_iter().filter_map(|thread| thread.join().ok()).collect()
-            })
-        };
-        groups.flat_map(run_group).collect()
+        let mut verdicts = Vec::new();
+        for group in suites.chunk_by(|one, next| group(one) == group(next)) {
+            verdicts.extend(shell::in_parallel("a suite", group.iter(), |it| Ok(run_one(it)))?);
+        }
+        verdicts
     };
-    if verdicts.len() < suites.len() {
-        return Err("a suite panicked".to_owned());
-    }
     report(&verdicts)
 }
 

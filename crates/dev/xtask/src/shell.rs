@@ -67,6 +67,20 @@ pub(crate) fn concurrently<A: Send, B>(
     })
 }
 
+/// Runs `work` on one thread per item, and returns the results in order. `name` describes it after a panic.
+pub(crate) fn in_parallel<I: Send, T: Send>(
+    name: &str,
+    items: impl Iterator<Item = I>,
+    work: impl Fn(I) -> Result<T, String> + Sync,
+) -> Result<Vec<T>, String> {
+    let work = &work;
+    std::thread::scope(|scope| {
+        let threads: Vec<_> = items.map(|item| scope.spawn(move || work(item))).collect();
+        let panicked = |_| Err(format!("{name} panicked"));
+        threads.into_iter().map(|it| it.join().unwrap_or_else(panicked)).collect()
+    })
+}
+
 /// The command as a person would type it.
 pub(crate) fn shown(command: &Command) -> String {
     let program = Path::new(command.get_program()).file_name().unwrap_or(command.get_program());
@@ -101,13 +115,13 @@ pub(crate) fn output(command: &mut Command) -> Result<String, String> {
 
 /// Whether a program can be found and started.
 pub(crate) fn is_installed(program: &str, version_argument: &str) -> bool {
-    Command::new(program)
-        .arg(version_argument)
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .status()
-        .is_ok_and(|status| status.success())
+    succeeds(Command::new(program).arg(version_argument))
+}
+
+/// Whether the command starts and succeeds. Its output is discarded.
+pub(crate) fn succeeds(command: &mut Command) -> bool {
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    command.status().is_ok_and(|status| status.success())
 }
 
 /// Whether this is a CI run, in which a missing program is a failure.

@@ -124,7 +124,7 @@ impl Bench<'_> {
     }
 
     fn workload(&self) -> Run {
-        Run { in_flight: IN_FLIGHT, seconds: self.seconds, ..Run::default() }
+        Run::closed_loop(IN_FLIGHT, self.seconds)
     }
 
     fn unprotected(&self, binary: &Path, name: &str) -> Result<Loaded, String> {

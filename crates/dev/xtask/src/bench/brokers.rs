@@ -6,8 +6,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::bench::system::Instance;
+use crate::bench::system::{self, Instance};
 use crate::package::files;
+use crate::shell;
 use skep_system_tests::http::Http;
 use skep_system_tests::server::Ports;
 
@@ -54,12 +55,7 @@ impl Settings {
 
     /// Starts them together: none is ready without another.
     fn start_all(&self) -> Result<Vec<Instance>, String> {
-        std::thread::scope(|scope| {
-            let starting: Vec<_> =
-                (0..self.count).map(|id| scope.spawn(move || self.start(id))).collect();
-            let panicked = |_| Err("starting a broker panicked".to_owned());
-            starting.into_iter().map(|it| it.join().unwrap_or_else(panicked)).collect()
-        })
+        shell::in_parallel("starting a broker", 0..self.count, |id| self.start(id))
     }
 
     /// Starts a broker and waits until it is ready.
@@ -133,6 +129,11 @@ impl Brokers {
         &self.instances
     }
 
+    /// A REST client of the first broker, with a connection of its own.
+    pub(super) fn client(&self, timeout: Duration) -> Http {
+        Http::to(self.settings.ports(0).0.rest, timeout)
+    }
+
     pub(super) fn ports(&self) -> impl Iterator<Item = Ports> {
         (0..self.settings.count).map(|id| self.settings.ports(id).0)
     }
@@ -141,9 +142,9 @@ impl Brokers {
     pub(super) fn anonymous_mb(&self) -> Option<u64> {
         let of = |instance: &Instance| {
             let status = std::fs::read_to_string(instance.in_proc("status").ok()?).ok()?;
-            status.split_once("RssAnon:")?.1.split_whitespace().next()?.parse::<u64>().ok()
+            system::megabytes(&status, "RssAnon:")
         };
-        self.instances.iter().filter_map(of).max().map(|kb| kb / 1024)
+        self.instances.iter().filter_map(of).max()
     }
 
     /// The CPU time of all brokers so far.

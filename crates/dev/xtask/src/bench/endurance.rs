@@ -37,7 +37,7 @@ pub(super) fn overload(builds: &[Build<'_>], load: &Load, seconds: u32) -> Resul
                      |---|---|---|---|---|---|\n"
         .to_owned();
     for (build, binary) in builds {
-        let run = || Run { in_flight: IN_FLIGHT, seconds, ..Run::default() };
+        let run = || Run::closed_loop(IN_FLIGHT, seconds);
         let measure = |run: &Run| load.run(&start(binary, &load.folder, &[])?, run);
         let before = measure(&run())?.number("instancesPerS")?;
         let (in_flight, rate) = (IN_FLIGHT * OVERLOAD, before * f64::from(OVERLOAD));
@@ -65,7 +65,7 @@ pub(super) fn overload(builds: &[Build<'_>], load: &Load, seconds: u32) -> Resul
 
 /// Runs at half the capacity with a history retention of one interval, and reports each interval.
 pub(super) fn drift(binary: &Path, load: &Load, minutes: u32) -> Result<String, String> {
-    let probe = Run { in_flight: IN_FLIGHT, seconds: COMPARED_SECONDS, ..Run::default() };
+    let probe = Run::closed_loop(IN_FLIGHT, COMPARED_SECONDS);
     let capacity = load.run(&start(binary, &load.folder, &[])?, &probe)?.number("instancesPerS")?;
     let cost = retention_cost(binary, load, capacity / 4.0)?;
     let seconds = minutes * 60 / INTERVALS;

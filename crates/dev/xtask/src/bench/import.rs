@@ -8,7 +8,6 @@ use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use skep_system_tests::http::Http;
 
 use super::brokers::Brokers;
 use super::system;
@@ -120,17 +119,13 @@ fn expect(what: &str, found: &Value, count: u64) -> Outcome {
     if *found == count { Ok(()) } else { Err(format!("{found} instances are {what}, not {count}")) }
 }
 
-fn client(server: &Brokers) -> Http {
-    Http::to(server.ports().next().map_or(0, |ports| ports.rest), TIMEOUT)
-}
-
 /// Samples a server until `is_done`, and then until its view has caught up.
 fn observe(
     server: &Brokers,
     mut is_done: impl FnMut(&mut Used) -> Result<bool, String>,
 ) -> Result<Used, String> {
     let (started, before, mut used) = (Instant::now(), server.cpu_time()?, Used::default());
-    let (client, search) = (client(server), json!({"page": {"limit": 1}}));
+    let (client, search) = (server.client(TIMEOUT), json!({"page": {"limit": 1}}));
     let mut finished = None;
     loop {
         used.server_mb = used.server_mb.max(server.anonymous_mb().unwrap_or_default());
@@ -148,10 +143,10 @@ fn observe(
 }
 
 fn create(server: &Brokers, count: u64) -> Result<Used, String> {
-    client(server).deploy(std::iter::once(("order.bpmn".to_owned(), MODEL.to_owned())))?;
+    server.client(TIMEOUT).deploy(std::iter::once(("order.bpmn".to_owned(), MODEL.to_owned())))?;
     scope(|scope| {
         let clients = Vec::from_iter((0..CLIENTS).map(|first| {
-            let client = client(server);
+            let client = server.client(TIMEOUT);
             scope.spawn(move || {
                 (0..count).filter(|n| n % CLIENTS == first).try_for_each(|n| {
                     let variables =
@@ -183,9 +178,7 @@ fn skep(binary: &Path, server: &Brokers, arguments: &[&str]) -> Result<(Used, Va
         // Before it is waited for, a process that has ended still has its CPU time.
         let (stat, status) = (read("stat"), read("status"));
         used.client_cpu = system::cpu_time(&stat).unwrap_or(used.client_cpu);
-        let kb = status.split_once("RssAnon:").and_then(|(_, rest)| rest.split_whitespace().next());
-        used.client_mb =
-            used.client_mb.max(kb.and_then(|it| it.parse::<u64>().ok()).unwrap_or(0) / 1024);
+        used.client_mb = used.client_mb.max(system::megabytes(&status, "RssAnon:").unwrap_or(0));
         Ok(child.try_wait().map_err(|error| failed(&error))?.is_some())
     });
     let output = child.wait_with_output().map_err(|error| failed(&error))?;

@@ -54,6 +54,11 @@ impl Default for Run {
 }
 
 impl Run {
+    /// The default workload with a fixed number of instances in flight.
+    pub(super) fn closed_loop(in_flight: u32, seconds: u32) -> Self {
+        Self { in_flight, seconds, ..Self::default() }
+    }
+
     /// Leaves so many instances waiting.
     pub(super) fn filling(instances: u64) -> Self {
         Self {
@@ -150,14 +155,9 @@ impl Load {
 
     /// Whether an instance can be created right now.
     pub(super) fn can_create(&self, grpc_address: &str) -> bool {
-        Command::new(&self.binary)
-            .args(["--address", grpc_address, "--request-timeout", "1s"])
-            .args(["create", "instance", "bench_waiting"])
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .status()
-            .is_ok_and(|status| status.success())
+        let mut command = Command::new(&self.binary);
+        command.args(["--address", grpc_address, "--request-timeout", "1s"]);
+        shell::succeeds(command.args(["create", "instance", "bench_waiting"]))
     }
 
     /// Raw reports stay beside the table, for whoever doubts it.

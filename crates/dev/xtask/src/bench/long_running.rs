@@ -3,14 +3,14 @@
 mod site;
 
 use std::path::Path;
-use std::thread::{scope, sleep};
+use std::thread::sleep;
 use std::time::{Duration, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 
 use super::{Options, brokers};
 use crate::package::files;
-use crate::shell::Outcome;
+use crate::shell::{self, Outcome};
 use site::{MEMORY, Observed, POLL, Site, until};
 
 const PROCESSES: u64 = 1_000;
@@ -188,19 +188,13 @@ fn await_views(site: &Site) -> Outcome {
 }
 
 fn create(site: &Site, name: &str, count: u64) -> Outcome {
-    let create = |first| {
+    shell::in_parallel("a client", 0..CLIENTS, |first| {
         let client = site.client();
         (0..count).filter(|n| n % CLIENTS == first).try_for_each(|n| {
             let variables = json!({"order": format!("{name}-{n}"), "due": epoch_seconds_in(LONG_WAIT)});
             let body = json!({"processDefinitionId": format!("p{}", n % PROCESSES), "variables": variables});
             client.post("/v2/process-instances", &body).map(drop)
         })
-    };
-    scope(|scope| {
-        let clients = Vec::from_iter((0..CLIENTS).map(|first| scope.spawn(move || create(first))));
-        clients
-            .into_iter()
-            .try_for_each(|it| it.join().unwrap_or_else(|_| Err("a client panicked".to_owned())))
     })?;
     await_views(site)
 }

@@ -61,7 +61,7 @@ pub(super) fn publish(
     // The prose may have been edited meanwhile.
     let mut page = files::read(&path)?;
     for (name, result) in results {
-        page.replace_range(locate(&page, name)?, &format!("\n{}\n\n", result.trim()));
+        page = crate::section::replace(PAGE, &page, name, &result)?;
     }
     files::copy(&chart, &root.join(CHART))?;
     files::write(&path, page)

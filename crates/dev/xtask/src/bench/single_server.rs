@@ -4,21 +4,54 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::Options;
-use super::figures::{self, Figure};
-use super::load::{Load, Run};
-use super::system::{Instance, System};
+use super::load::{Load, Report, Run};
+use super::system::{Instance, System, Target};
+
+/// A row of the table: its name, the value that Skep must reach, and the value that it aims at.
+type Figure = (&'static str, &'static str, &'static str);
 
 /// A group of figures that one setting gives.
 type Group = (&'static [Figure], fn(&Bench<'_>) -> Result<Vec<String>, String>);
 
 const GROUPS: [Group; 7] = [
-    (&figures::ONE_TASK_GRPC, one_task_grpc),
-    (&figures::CREATE_ALONE, create_alone),
-    (&figures::CREATE_TOGETHER, create_together),
-    (&figures::ONE_TASK_REST, one_task_rest),
-    (&figures::IDLE, idle),
-    (&figures::WAITING, waiting),
-    (&figures::KILLED, killed),
+    (
+        &[
+            ("`one_task` gRPC, 128 in flight", "7 000 PI/s", "15 000 PI/s"),
+            ("server CPU per instance", "160 us", "80 us"),
+            ("log per instance", "6 KB", "3 KB"),
+            ("RSS under that load", "200 MB", "120 MB"),
+        ],
+        one_task_grpc,
+    ),
+    (&[("create, 1 in flight, p50", "0.8 ms", "0.5 ms")], |bench| {
+        Ok(vec![bench.measure(1)?.create("p50Ms")])
+    }),
+    (&[("create, 16 in flight, p99", "5 ms", "3 ms")], |bench| {
+        Ok(vec![bench.measure(16)?.create("p99Ms")])
+    }),
+    (&[("`one_task` REST, 128 in flight", "6 000 PI/s", "12 000 PI/s")], one_task_rest),
+    (
+        &[
+            ("start to serving, empty data folder", "300 ms", "100 ms"),
+            ("RSS idle with 3 partitions", "60 MB", "30 MB"),
+        ],
+        idle,
+    ),
+    (
+        &[
+            ("1 M waiting instances: next instances slower by", "25 %", "5 %"),
+            ("restart with 1 M waiting instances", "15 s", "2 s"),
+        ],
+        waiting,
+    ),
+    (
+        &[(
+            "kill -9 with 100 K waiting instances: start to first successful create",
+            "2 s",
+            "0.3 s",
+        )],
+        killed,
+    ),
 ];
 
 /// Starts of which the median is reported.
@@ -37,36 +70,34 @@ struct Bench<'a> {
 /// Measures, and returns a table in Markdown.
 pub(super) fn run(binary: PathBuf, load: &Load, options: &Options) -> String {
     let system = match &options.against {
-        Some(grpc) => System::Running {
+        Some(grpc) => System::Running(Target {
             grpc: grpc.clone(),
             rest: options.against_rest.clone(),
             process_id: options.against_pid,
-        },
+        }),
         None => System::Skep { binary },
     };
     let bench = Bench { system, load, options };
     let mut table =
         format!("| figure | must | aim | {} |\n|---|---|---|---|\n", bench.system.name());
     for (figures, measure) in GROUPS {
-        let wanted: Vec<usize> =
-            (0..figures.len()).filter(|i| bench.options.wants(figures[*i].name)).collect();
+        let wanted: Vec<_> =
+            figures.iter().map(|(name, ..)| *name).filter(|name| options.wants(name)).collect();
         if wanted.is_empty() {
             continue;
         }
-        eprintln!(
-            "measuring {} ...",
-            wanted.iter().map(|i| figures[*i].name).collect::<Vec<_>>().join("; ")
-        );
+        eprintln!("measuring {} ...", wanted.join("; "));
         // One figure that cannot be had does not take the others away.
         let values = measure(&bench).unwrap_or_else(|message| {
             eprintln!("{message}");
             vec![format!("- ({})", message.lines().next().unwrap_or("")); figures.len()]
         });
-        for index in wanted {
-            let Figure { name, must, aim } = figures[index];
-            let row = format!("| {name} | {must} | {aim} | {} |\n", values[index]);
-            eprint!("{row}");
-            table.push_str(&row);
+        for ((name, must, aim), value) in figures.iter().zip(values) {
+            if wanted.contains(name) {
+                let row = format!("| {name} | {must} | {aim} | {value} |\n");
+                eprint!("{row}");
+                table.push_str(&row);
+            }
         }
     }
     table
@@ -78,33 +109,20 @@ impl Bench<'_> {
         self.system.start(&self.load.folder, self.options.partitions)
     }
 
-    fn seconds(&self) -> u32 {
-        self.options.seconds
+    /// Loads a new server over gRPC.
+    fn measure(&self, in_flight: u32) -> Result<Report, String> {
+        self.load.run(&self.start()?, &Run::closed_loop(in_flight, self.options.seconds))
     }
 }
 
 fn one_task_grpc(bench: &Bench<'_>) -> Result<Vec<String>, String> {
-    let instance = bench.start()?;
-    let run = Run { in_flight: 128, seconds: bench.seconds(), ..Run::default() };
-    let report = bench.load.run(&instance, &run)?;
+    let report = bench.measure(128)?;
     Ok(vec![report.throughput(), report.server_cpu(), report.log_bytes(), report.memory_peak()])
-}
-
-fn create_alone(bench: &Bench<'_>) -> Result<Vec<String>, String> {
-    let instance = bench.start()?;
-    let run = Run { in_flight: 1, seconds: bench.seconds(), ..Run::default() };
-    Ok(vec![bench.load.run(&instance, &run)?.create("p50Ms")])
-}
-
-fn create_together(bench: &Bench<'_>) -> Result<Vec<String>, String> {
-    let instance = bench.start()?;
-    let run = Run { in_flight: 16, seconds: bench.seconds(), ..Run::default() };
-    Ok(vec![bench.load.run(&instance, &run)?.create("p99Ms")])
 }
 
 fn one_task_rest(bench: &Bench<'_>) -> Result<Vec<String>, String> {
     let instance = bench.start()?;
-    let run = Run { in_flight: 128, seconds: bench.seconds(), rest: true, ..Run::default() };
+    let run = Run { rest: true, ..Run::closed_loop(128, bench.options.seconds) };
     Ok(vec![bench.load.run(&instance, &run)?.throughput()])
 }
 
@@ -122,7 +140,7 @@ fn idle(bench: &Bench<'_>) -> Result<Vec<String>, String> {
 
 fn waiting(bench: &Bench<'_>) -> Result<Vec<String>, String> {
     let mut instance = bench.start()?;
-    let probe = Run { in_flight: 16, seconds: bench.seconds(), ..Run::default() };
+    let probe = Run::closed_loop(16, bench.options.seconds);
     let empty = bench.load.run(&instance, &probe)?;
     bench.load.run(&instance, &Run::filling(bench.options.waiting))?;
     // What filling left for the disk to write would slow down whoever comes next, waiting or not.

@@ -1,6 +1,7 @@
 //! What is measured: Skep, or something that serves already.
 
 use super::load::Load;
+use crate::package::files;
 use serde_json::json;
 use skep_system_tests::http::Http;
 use skep_system_tests::server::{Ports, Server};
@@ -20,29 +21,30 @@ const SEARCH_RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// `USER_HZ`, the unit of CPU times in `/proc`.
 const CLOCK_TICK: Duration = Duration::from_millis(10);
 
+/// The error for an operation that needs a server that was started here.
+const NOT_OWNED: &str = "is not started or killed from here";
+
 /// The system under test.
 pub(super) enum System {
     Skep { binary: PathBuf },
-    Running { grpc: String, rest: Option<String>, process_id: Option<u32> },
+    Running(Target),
 }
 
-/// A server of it.
+/// The addresses and the process of a server.
+#[derive(Clone)]
+pub(super) struct Target {
+    pub(super) grpc: String,
+    pub(super) rest: Option<String>,
+    pub(super) process_id: Option<u32>,
+}
+
+/// A server of the system under test.
 pub(super) struct Instance {
-    kind: Kind,
-}
-
-enum Kind {
-    Own {
-        server: Server,
-        settings: Settings,
-    },
-    /// Started here, but no Skep.
-    Rival(Server),
-    Foreign {
-        grpc: String,
-        rest: Option<String>,
-        process_id: Option<u32>,
-    },
+    target: Target,
+    /// Present if it was started here.
+    server: Option<Server>,
+    /// Present if that server is a Skep.
+    settings: Option<Settings>,
 }
 
 /// What a server was started with, to start it again on the same data.
@@ -58,22 +60,17 @@ impl System {
     pub(super) fn name(&self) -> &'static str {
         match self {
             Self::Skep { .. } => "Skep",
-            Self::Running { .. } => "measured",
+            Self::Running(_) => "measured",
         }
     }
 
     /// A server with an empty data folder; one that serves already is taken as it is.
     pub(super) fn start(&self, folder: &Path, partitions: u32) -> Result<Instance, String> {
-        if let Self::Running { grpc, rest, process_id } = self {
-            let kind =
-                Kind::Foreign { grpc: grpc.clone(), rest: rest.clone(), process_id: *process_id };
-            return Ok(Instance { kind });
+        if let Self::Running(target) = self {
+            return Ok(Instance { target: target.clone(), server: None, settings: None });
         }
         let data = folder.join("data");
-        if data.exists() {
-            std::fs::remove_dir_all(&data)
-                .map_err(|error| format!("cannot empty {}: {error}", data.display()))?;
-        }
+        files::remove(&data)?;
         let settings =
             Settings { data, log: folder.join("server.log"), ports: Ports::reserve()?, partitions };
         self.start_with(settings)
@@ -109,18 +106,11 @@ impl System {
     }
 
     fn start_with(&self, settings: Settings) -> Result<Instance, String> {
-        let partitions = settings.partitions.to_string();
-        let server = match self {
-            Self::Skep { binary } => Server::start(
-                binary,
-                &settings.data,
-                &settings.log,
-                settings.ports,
-                &["--partitions", &partitions],
-            )?,
-            Self::Running { .. } => return Err("is not started or killed from here".to_owned()),
-        };
-        Ok(Instance { kind: Kind::Own { server, settings } })
+        let Self::Skep { binary } = self else { return Err(NOT_OWNED.to_owned()) };
+        let Settings { data, log, ports, partitions } = &settings;
+        let server =
+            Server::start(binary, data, log, *ports, &["--partitions", &partitions.to_string()])?;
+        Ok(Instance { settings: Some(settings), ..Instance::of(server) })
     }
 }
 
@@ -134,60 +124,42 @@ impl Instance {
         arguments: &[&str],
     ) -> Result<Self, String> {
         let server = Server::launch(command, data, log, ports, arguments)?;
-        let (data, log) = (data.to_owned(), log.to_owned());
-        Ok(Self {
-            kind: Kind::Own { server, settings: Settings { data, log, ports, partitions: 1 } },
-        })
+        let settings =
+            Settings { data: data.to_owned(), log: log.to_owned(), ports, partitions: 1 };
+        Ok(Self { settings: Some(settings), ..Self::of(server) })
     }
 
-    /// Another engine's server.
-    pub(super) fn rival(server: Server) -> Self {
-        Self { kind: Kind::Rival(server) }
-    }
-
-    fn own(&self) -> Result<(&Server, &Settings), String> {
-        match &self.kind {
-            Kind::Own { server, settings } => Ok((server, settings)),
-            Kind::Rival(_) | Kind::Foreign { .. } => {
-                Err("is not started or killed from here".to_owned())
-            }
-        }
+    /// Takes over a server of any engine.
+    pub(super) fn of(server: Server) -> Self {
+        let (grpc, rest) = (server.grpc_address(), Some(server.rest_address()));
+        let target = Target { grpc, rest, process_id: Some(server.process_id()) };
+        Self { target, server: Some(server), settings: None }
     }
 
     fn settings(&self) -> Result<Settings, String> {
-        Ok(self.own()?.1.clone())
+        self.settings.clone().ok_or_else(|| NOT_OWNED.to_owned())
     }
 
     pub(super) fn grpc_address(&self) -> String {
-        match &self.kind {
-            Kind::Own { server, .. } | Kind::Rival(server) => server.grpc_address(),
-            Kind::Foreign { grpc, .. } => grpc.clone(),
-        }
+        self.target.grpc.clone()
     }
 
     pub(super) fn rest_address(&self) -> Result<String, String> {
-        match &self.kind {
-            Kind::Own { server, .. } | Kind::Rival(server) => Ok(server.rest_address()),
-            Kind::Foreign { rest, .. } => rest.clone().ok_or("give --against-rest".to_owned()),
-        }
+        self.target.rest.clone().ok_or("give --against-rest".to_owned())
     }
 
     pub(super) fn process_id(&self) -> Option<u32> {
-        match &self.kind {
-            Kind::Own { server, .. } | Kind::Rival(server) => Some(server.process_id()),
-            Kind::Foreign { process_id, .. } => *process_id,
-        }
+        self.target.process_id
     }
 
     /// Where its counters are.
     pub(super) fn metrics_url(&self) -> Option<String> {
-        let (_, settings) = self.own().ok()?;
-        Some(format!("http://127.0.0.1:{}/metrics", settings.ports.management))
+        Some(format!("http://127.0.0.1:{}/metrics", self.settings.as_ref()?.ports.management))
     }
 
     /// From the start of the process until it was ready.
     pub(super) fn start_time(&self) -> Result<Duration, String> {
-        Ok(self.own()?.0.start_time())
+        Ok(self.server.as_ref().ok_or(NOT_OWNED)?.start_time())
     }
 
     /// The path of an entry of `/proc/PID`.
@@ -204,7 +176,7 @@ impl Instance {
 
     /// Returns once the view has written everything that is committed.
     pub(super) fn await_history(&self) -> Result<(), String> {
-        let rest = Http::to(self.own()?.1.ports.rest, CATCH_UP_MAX);
+        let rest = Http::to(self.settings()?.ports.rest, CATCH_UP_MAX);
         let (started, page) = (Instant::now(), json!({"page": {"limit": 1}}));
         // A search waits for the view, but for a few seconds only.
         while let Err(error) = rest.post("/v2/process-instances/search", &page) {
@@ -221,28 +193,18 @@ impl Instance {
         let path = self.in_proc("status")?;
         let status = std::fs::read_to_string(&path)
             .map_err(|error| format!("cannot read {path}: {error}"))?;
-        let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-        let kilobytes = line.and_then(|line| line.split_whitespace().next()?.parse::<u64>().ok());
-        Ok(kilobytes.ok_or_else(|| format!("{path} has no VmRSS"))? / 1_024)
+        megabytes(&status, "VmRSS:").ok_or_else(|| format!("{path} has no VmRSS"))
     }
 
     /// Asks it to end, and waits.
     pub(super) fn stop(&mut self) -> Result<(), String> {
-        match &mut self.kind {
-            Kind::Own { server, .. } | Kind::Rival(server) => server.stop(),
-            Kind::Foreign { .. } => Err("is not started or killed from here".to_owned()),
-        }
+        self.server.as_mut().ok_or(NOT_OWNED)?.stop()
     }
 
     /// Ends it with SIGKILL.
     pub(super) fn kill(&mut self) -> Result<(), String> {
-        match &mut self.kind {
-            Kind::Own { server, .. } | Kind::Rival(server) => {
-                server.kill();
-                Ok(())
-            }
-            Kind::Foreign { .. } => Err("is not started or killed from here".to_owned()),
-        }
+        self.server.as_mut().ok_or(NOT_OWNED)?.kill();
+        Ok(())
     }
 }
 
@@ -250,6 +212,12 @@ impl Instance {
 pub(super) fn cpu_time(stat: &str) -> Option<Duration> {
     let mut ticks = stat.rsplit_once(')')?.1.split_whitespace().skip(11).map(str::parse::<u32>);
     Some(CLOCK_TICK * (ticks.next()?.ok()? + ticks.next()?.ok()?))
+}
+
+/// A memory size in the text of `/proc/PID/status`.
+pub(super) fn megabytes(status: &str, field: &str) -> Option<u64> {
+    let value = status.lines().find_map(|line| line.strip_prefix(field))?;
+    Some(value.split_whitespace().next()?.parse::<u64>().ok()? / 1_024)
 }
 
 #[cfg(test)]

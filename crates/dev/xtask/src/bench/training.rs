@@ -25,7 +25,7 @@ const SECONDS: u32 = 3;
 pub(crate) fn run(binary: &Path, folder: &Path) -> Outcome {
     files::empty_folder(folder)?;
     let load = Load::new(binary.to_owned(), folder.to_owned(), 0);
-    let run = || Run { in_flight: 128, seconds: SECONDS, ..Run::default() };
+    let run = || Run::closed_loop(128, SECONDS);
     let mut server = System::Skep { binary: binary.to_owned() }.start(folder, 1)?;
     for (workload, payload, in_flight) in LOADS {
         for rest in [true, false] {

@@ -3,6 +3,7 @@
 
 use super::load::{Load, Run};
 use super::system::Instance;
+use crate::package::files;
 use crate::shell;
 use serde_json::{Value, json};
 use skep_system_tests::http::Http;
@@ -85,10 +86,7 @@ impl Measured<'_> {
 
     fn data(&self) -> Result<PathBuf, String> {
         let data = self.load.folder.join("data");
-        if data.exists() {
-            std::fs::remove_dir_all(&data)
-                .map_err(|error| format!("cannot empty {}: {error}", data.display()))?;
-        }
+        files::remove(&data)?;
         Ok(data)
     }
 
@@ -106,16 +104,14 @@ impl Measured<'_> {
     fn start(&self, data: &Path, view: &str) -> Result<(Instance, Ports), String> {
         let ports = Ports::reserve()?;
         let log = self.load.folder.join("server.log");
-        Ok((
-            Instance::launch(Command::new(self.binary), data, &log, ports, &["--view", view])?,
-            ports,
-        ))
+        let command = Command::new(self.binary);
+        Ok((Instance::launch(command, data, &log, ports, &["--view", view])?, ports))
     }
 
     fn cost(&self, has_view: bool) -> Result<Cost, String> {
         let data = self.data()?;
         let (instance, ports) = self.start(&data, if has_view { "on" } else { "off" })?;
-        let run = Run { in_flight: IN_FLIGHT, seconds: self.seconds, ..Run::default() };
+        let run = Run::closed_loop(IN_FLIGHT, self.seconds);
         let report = self.load.run(&instance, &run)?;
         let mut cost = Cost {
             rate: report.number("instancesPerS")?,
@@ -154,7 +150,7 @@ impl Measured<'_> {
         eprint!("{written}");
         let analytics = analytics_path(&written)?;
         let (instance, ports) = self.start(&data, "on")?;
-        let run = Run { in_flight: IN_FLIGHT / 8, seconds: self.seconds, ..Run::default() };
+        let run = Run::closed_loop(IN_FLIGHT / 8, self.seconds);
         eprintln!("searching while instances run ...");
         let times = std::thread::scope(|scope| {
             let load = scope.spawn(|| self.load.run(&instance, &run));
@@ -244,24 +240,17 @@ fn searches(
     round: u64,
     instances: u64,
 ) -> [(&'static str, &'static str, Value); 7] {
+    let path = "/v2/process-instances/search";
     let newest = json!([{"field": "startDate", "order": "DESC"}]);
     // Anywhere in the history.
     let order = format!("order-{}", round.wrapping_mul(7_919_777) % instances);
     let of_instance = json!({"filter": {"processInstanceKey": instance}});
     [
-        (
-            "newest instances",
-            "/v2/process-instances/search",
-            json!({"sort": newest, "page": {"limit": 50}}),
-        ),
-        (
-            "active instances",
-            "/v2/process-instances/search",
-            json!({"filter": {"state": "ACTIVE"}, "page": {"limit": 50}}),
-        ),
+        ("newest instances", path, json!({"sort": newest, "page": {"limit": 50}})),
+        ("active instances", path, json!({"filter": {"state": "ACTIVE"}, "page": {"limit": 50}})),
         (
             "an instance by a variable",
-            "/v2/process-instances/search",
+            path,
             json!({"filter": {"variables": [{"name": "var1", "value": format!("\"{order}\"")}]}}),
         ),
         ("open incidents", "/v2/incidents/search", json!({"filter": {"state": "ACTIVE"}})),

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::REQUEST_TIMEOUT;
 use crate::keycloak::{OPERATOR, WORKER};
-use crate::shell::{Outcome, run_quietly};
+use crate::shell::{Outcome, in_parallel, run_quietly};
 use skep_system_tests::http::Http;
 use skep_system_tests::server::Ports;
 
@@ -106,12 +106,7 @@ fn post_all(
             .step_by(THREADS)
             .try_for_each(|number| http.post(path, &body(number)).map(drop))
     };
-    std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..THREADS).map(|first| scope.spawn(move || post(first))).collect();
-        threads
-            .into_iter()
-            .try_for_each(|it| it.join().map_err(|_| "a request panicked".to_owned())?)
-    })
+    in_parallel("a request", 0..THREADS, post).map(drop)
 }
 
 fn model(number: usize) -> String {

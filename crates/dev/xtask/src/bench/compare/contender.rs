@@ -46,7 +46,7 @@ impl Contender {
             Self::Nano(nano) => {
                 let mut command = nano.command(&data, ports.rest);
                 command.current_dir(folder).envs(preload);
-                Instance::rival(Server::spawn(command, &log, ports, (ports.rest, "/v2/topology"))?)
+                Instance::of(Server::spawn(command, &log, ports, (ports.rest, "/v2/topology"))?)
             }
         })
     }

@@ -151,13 +151,8 @@ fn slow_flush(folder: &Path) -> Result<PathBuf, String> {
     }
     let library = folder.join("slow_flush.so");
     let mut rustc = Command::new("rustc");
-    rustc.current_dir(workspace::root()).args([
-        "--edition",
-        "2024",
-        "--crate-type",
-        "cdylib",
-        "-O",
-    ]);
+    rustc.current_dir(workspace::root());
+    rustc.args(["--edition", "2024", "--crate-type", "cdylib", "-O"]);
     shell::run_quietly(
         rustc.args(["crates/dev/xtask/examples/slow_flush.rs", "-o"]).arg(&library),
     )?;

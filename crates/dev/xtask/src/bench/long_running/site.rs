@@ -86,7 +86,7 @@ impl Site {
 
     /// A REST client with a connection of its own.
     pub(super) fn client(&self) -> Http {
-        Http::to(self.brokers.ports().next().map_or(0, |it| it.rest), TIMEOUT)
+        self.brokers.client(TIMEOUT)
     }
 
     /// The sum of a metric over all its series and brokers.
@@ -126,11 +126,8 @@ impl Site {
             let phase = scope.spawn(phase);
             while times.is_empty() || !phase.is_finished() {
                 let sent = Instant::now();
-                failures += u32::from(
-                    client
-                        .post("/v2/process-instances", &json!({"processDefinitionId": "neighbour"}))
-                        .is_err(),
-                );
+                let body = json!({"processDefinitionId": "neighbour"});
+                failures += u32::from(client.post("/v2/process-instances", &body).is_err());
                 times.push(sent.elapsed());
                 anonymous_mb = anonymous_mb.max(self.brokers.anonymous_mb().unwrap_or(0));
                 sleep(NEIGHBOUR_PAUSE);
