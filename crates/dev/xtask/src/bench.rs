@@ -129,8 +129,7 @@ impl Options {
     fn finish(&self, table: &str) -> Outcome {
         println!("{table}");
         let Some(file) = &self.output else { return Ok(()) };
-        std::fs::write(file, table)
-            .map_err(|error| format!("cannot write {}: {error}", file.display()))
+        std::fs::write(file, table).map_err(shell::cannot("write", file))
     }
 
     /// Rejects the combinations that depend on the kind of `--against`.
@@ -181,8 +180,7 @@ pub(crate) fn run(options: Options) -> Outcome {
     let target = workspace::target()?;
     let binary = Profile::Release.build_unless(options.binary.as_deref())?;
     let folder = target.join("bench");
-    std::fs::create_dir_all(&folder)
-        .map_err(|error| format!("cannot create {}: {error}", folder.display()))?;
+    std::fs::create_dir_all(&folder).map_err(shell::cannot("create", &folder))?;
     let load = Load::new(binary.clone(), folder, options.warm_up_seconds);
     if options.publish {
         return page::publish(&root, &target, &binary, &load, options);

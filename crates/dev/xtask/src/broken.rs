@@ -51,7 +51,7 @@ fn is_found_by_the_testbench(binary: &Path, target: &Path) -> Outcome {
         .arg(&folder)
         .env("SKEP_MUTATION", MISTAKE)
         .status()
-        .map_err(|error| format!("cannot run {}: {error}", binary.display()))?;
+        .map_err(shell::cannot("run", binary))?;
     if status.code() == Some(NOT_PASSED) {
         println!("the testbench finds it, too");
         return Ok(());
@@ -70,9 +70,7 @@ fn passes(
     let skep = |arguments: &[&str]| {
         let mut command = Command::new(binary);
         command.args(arguments).current_dir(root).env("SKEP_CLUSTER_DIR", &folder);
-        if let Some(mistake) = mistake {
-            command.env("SKEP_MUTATION", mistake);
-        }
+        command.envs(mistake.map(|mistake| ("SKEP_MUTATION", mistake)));
         command
     };
     shell::run(&mut skep(&["cluster", "start", "--plan", "production-s", "--chaos"]))?;
@@ -81,7 +79,7 @@ fn passes(
         .arg(&journal)
         .arg(EXPERIMENT)
         .status()
-        .map_err(|error| format!("cannot run {}: {error}", binary.display()));
+        .map_err(shell::cannot("run", binary));
     shell::run(&mut skep(&["cluster", "stop", "--wipe", "--grace", "0s"]))?;
     Ok(status?.success())
 }

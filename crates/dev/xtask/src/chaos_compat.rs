@@ -14,8 +14,7 @@ pub(crate) fn run(only: Option<&str>, write: bool) -> Outcome {
     }
     let root = workspace::root();
     let made = workspace::target()?.join("compat/chaos-toolkit");
-    std::fs::create_dir_all(&made)
-        .map_err(|error| format!("cannot create {}: {error}", made.display()))?;
+    std::fs::create_dir_all(&made).map_err(shell::cannot("create", &made))?;
     toolchains::install_python(
         &root.join("crates/lab/chaos/tests/toolkit/requirements.txt"),
         &made,
@@ -24,13 +23,9 @@ pub(crate) fn run(only: Option<&str>, write: bool) -> Outcome {
     command
         .args(["test", "--locked", "--workspace", "--test", "chaos"])
         .args(["--", "--ignored", "chaos_toolkit_does"])
-        .env("SKEP_CHAOS_TOOLKIT", made.join("venv/bin/chaos"));
-    if let Some(only) = only {
-        command.env("SKEP_CHAOS_TOOLKIT_ONLY", only);
-    }
-    if write {
-        command.env("SKEP_CHAOS_TOOLKIT_WRITE", "1");
-    }
+        .env("SKEP_CHAOS_TOOLKIT", made.join("venv/bin/chaos"))
+        .envs(only.map(|only| ("SKEP_CHAOS_TOOLKIT_ONLY", only)))
+        .envs(write.then_some(("SKEP_CHAOS_TOOLKIT_WRITE", "1")));
     shell::run(&mut command)
         .map_err(|error| format!("{error}; --write makes the golden files anew, from what it does"))
 }

@@ -70,10 +70,8 @@ pub(crate) fn test(options: &TestOptions) -> Outcome {
         command
             .args(["--nocapture", "nothing_is_lost"])
             .env("SKEP_CLUSTER_TEST_SEED", options.seed.to_string())
-            .env("SKEP_CLUSTER_TEST_RATE", options.rate.to_string());
-        if let Some(only) = &options.only {
-            command.env("SKEP_CLUSTER_TEST_ONLY", only);
-        }
+            .env("SKEP_CLUSTER_TEST_RATE", options.rate.to_string())
+            .envs(options.only.iter().map(|only| ("SKEP_CLUSTER_TEST_ONLY", only)));
     })
 }
 
@@ -82,10 +80,8 @@ pub(crate) fn bench(options: &BenchOptions) -> Outcome {
     run(&options.common, Profile::Release, |command| {
         command
             .args(["--nocapture", "--ignored", "cluster_bench"])
-            .env("SKEP_CLUSTER_TEST_ROUNDS", options.rounds.to_string());
-        if let Some(only) = &options.only {
-            command.env("SKEP_CLUSTER_TEST_ONLY", only);
-        }
+            .env("SKEP_CLUSTER_TEST_ROUNDS", options.rounds.to_string())
+            .envs(options.only.iter().map(|only| ("SKEP_CLUSTER_TEST_ONLY", only)));
     })
 }
 
@@ -93,8 +89,7 @@ fn run(common: &Common, profile: Profile, settle: impl Fn(&mut Command)) -> Outc
     let target = workspace::target()?;
     let binary = profile.build_unless(common.binary.as_deref())?;
     let folder = target.join("cluster-test").join(std::process::id().to_string());
-    std::fs::create_dir_all(&folder)
-        .map_err(|error| format!("cannot make {}: {error}", folder.display()))?;
+    std::fs::create_dir_all(&folder).map_err(shell::cannot("make", &folder))?;
     let report = folder.join("report.json");
     let mut command = system_test::command();
     // The load is part of what is measured.
@@ -104,10 +99,8 @@ fn run(common: &Common, profile: Profile, settle: impl Fn(&mut Command)) -> Outc
         .env("SKEP_CLUSTER_TEST_BINARY", binary)
         .env("SKEP_CLUSTER_TEST_FOLDER", &folder)
         .env("SKEP_CLUSTER_TEST_REPORT", &report)
-        .env("SKEP_CLUSTER_TEST_MODE", if common.quick { "quick" } else { "full" });
-    if common.loopback {
-        command.env("SKEP_CLUSTER_TEST_LOOPBACK", "1");
-    }
+        .env("SKEP_CLUSTER_TEST_MODE", if common.quick { "quick" } else { "full" })
+        .envs(common.loopback.then_some(("SKEP_CLUSTER_TEST_LOOPBACK", "1")));
     if common.output == Format::Json {
         // What is printed on the way is for people.
         command.stdout(std::io::stderr());

@@ -98,8 +98,7 @@ impl Suite {
             made: target.join("compat").join(self.name),
             target: target.to_owned(),
         };
-        std::fs::create_dir_all(&places.made)
-            .map_err(|error| format!("cannot create {}: {error}", places.made.display()))?;
+        std::fs::create_dir_all(&places.made).map_err(shell::cannot("create", &places.made))?;
         (self.prepare)(&places)?;
         Ok(places)
     }

@@ -117,8 +117,7 @@ pub(crate) fn test(binary: &Path, quick: bool) -> Result<Counts, String> {
         counts.skipped += test_files(&folder().join("test")).saturating_sub(files.len() as u64);
     }
     let made = target.join("console");
-    std::fs::create_dir_all(&made)
-        .map_err(|error| format!("cannot create {}: {error}", made.display()))?;
+    std::fs::create_dir_all(&made).map_err(shell::cannot("create", &made))?;
     let data = made.join(format!("server-{}", std::process::id()));
     let log = made.join("server.log");
     let _ = std::fs::remove_file(&log);

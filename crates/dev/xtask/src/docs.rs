@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::nightly::{record, table};
-use crate::shell::Outcome;
+use crate::shell::{self, Outcome};
 use crate::workspace;
 
 /// Arguments of `cargo xtask docs`.
@@ -108,9 +108,7 @@ fn problems(repository: &Repository) -> Result<Vec<String>, String> {
 
 fn write(path: &Path, content: &[u8]) -> Outcome {
     let created = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-    created
-        .and_then(|()| std::fs::write(path, content))
-        .map_err(|error| format!("cannot write {}: {error}", path.display()))
+    created.and_then(|()| std::fs::write(path, content)).map_err(shell::cannot("write", path))
 }
 
 #[cfg(test)]

@@ -9,17 +9,16 @@ use std::process::{Command, Stdio};
 
 use skep_system_tests::readme;
 
+use crate::package::files;
 use crate::shell::{self, Outcome};
-use crate::{dist, workspace};
+use crate::{dist, system_test, workspace};
 
 /// Builds and installs below the target directory, and tests each result.
 pub(crate) fn run() -> Outcome {
     let root = workspace::root();
     let target = workspace::target()?;
     let scratch = target.join("install-test");
-    if scratch.exists() {
-        fs::remove_dir_all(&scratch).map_err(|error| format!("{}: {error}", scratch.display()))?;
-    }
+    files::remove(&scratch)?;
     let unpacked = scratch.join("archive");
     fs::create_dir_all(&unpacked).map_err(|error| format!("{}: {error}", unpacked.display()))?;
 
@@ -61,9 +60,8 @@ pub(crate) fn run() -> Outcome {
 fn test_binary(binary: &Path, models: &Path) -> Outcome {
     shell::run(Command::new(binary).arg("demo").stdin(Stdio::null()))?;
     shell::run(
-        shell::cargo(&workspace::root())
-            // `--workspace` reuses the artifacts of `cargo xtask test`.
-            .args(["test", "--locked", "--workspace", "--test", "system", "manual::"])
+        system_test::command()
+            .arg("manual::")
             .env("SKEP_MANUAL_BINARY", binary)
             .env("SKEP_MANUAL_MODELS", models)
             .env("SKEP_MANUAL_CONSOLE", "required"),

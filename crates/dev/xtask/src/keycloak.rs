@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::shell::run_quietly;
+use crate::shell::{self, run_quietly};
 use skep_system_tests::http::Http;
 use skep_system_tests::server::Ports;
 
@@ -122,8 +122,7 @@ fn script(home: &Path) -> Command {
 }
 
 fn install(folder: &Path, home: &Path) -> Result<(), String> {
-    std::fs::create_dir_all(folder)
-        .map_err(|error| format!("cannot create {}: {error}", folder.display()))?;
+    std::fs::create_dir_all(folder).map_err(shell::cannot("create", folder))?;
     run_quietly(
         Command::new("mvn")
             .args(["-q", "-B", "dependency:copy", "-DoutputDirectory=."])
@@ -135,8 +134,7 @@ fn install(folder: &Path, home: &Path) -> Result<(), String> {
     run_quietly(script(home).args(["build", "--db", "dev-file"])).map_err(|error| {
         format!("{error}\nKeycloak {VERSION} needs Java 17 or later: set JAVA_HOME to such a JDK")
     })?;
-    std::fs::write(home.join(INSTALLED), "")
-        .map_err(|error| format!("cannot write to {}: {error}", home.display()))
+    std::fs::write(home.join(INSTALLED), "").map_err(shell::cannot("write to", home))
 }
 
 fn realm(token_lifetime: Duration) -> Value {

@@ -3,7 +3,7 @@
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::system_test;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// Arguments of `kube-test`.
 #[derive(clap::Args)]
@@ -30,10 +30,6 @@ pub(crate) fn run(options: &Options) -> Outcome {
     if !cfg!(target_os = "linux") {
         return Err("kube-test needs Linux, for its namespaces".to_owned());
     }
-    let absolute = |path: &Path| {
-        std::path::absolute(path)
-            .map_err(|error| format!("cannot find {}: {error}", path.display()))
-    };
     let binary = Profile::Quick.build_unless(options.binary.as_deref())?;
     let test = if options.keep { "keep_a_cluster" } else { "the_chart_runs_a_cluster" };
     let mut command = system_test::command();
@@ -41,7 +37,8 @@ pub(crate) fn run(options: &Options) -> Outcome {
     command.envs(options.only.iter().map(|only| ("SKEP_KUBE_TEST_ONLY", only)));
     command.envs(options.port.map(|port| ("SKEP_KUBE_TEST_PORT", port.to_string())));
     if let Some(folder) = &options.folder {
-        command.env("SKEP_KUBE_TEST_FOLDER", absolute(folder)?);
+        let folder = std::path::absolute(folder).map_err(shell::cannot("find", folder))?;
+        command.env("SKEP_KUBE_TEST_FOLDER", folder);
     }
     shell::run(&mut command)
 }

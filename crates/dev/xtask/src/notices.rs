@@ -91,8 +91,7 @@ pub(crate) fn of(root: &Path, program: &str, machine: &str) -> Result<String, St
             let _ = writeln!(notices, "    (without a text of its own; copyright: {authors})");
         }
         for file in files {
-            let text = std::fs::read(&file)
-                .map_err(|error| format!("cannot read {}: {error}", file.display()))?;
+            let text = std::fs::read(&file).map_err(shell::cannot("read", &file))?;
             let text = String::from_utf8_lossy(&text).replace("\r\n", "\n").trim().to_owned();
             let owners = texts.entry(text).or_default();
             let owner = format!("{name} {version}");

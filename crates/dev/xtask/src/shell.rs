@@ -152,3 +152,8 @@ pub(crate) fn run_quietly(command: &mut Command) -> Outcome {
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     Err(format!("`{text}` failed ({}):\n{out}{err}", output.status))
 }
+
+/// The message for a failed file operation, for `map_err`.
+pub(crate) fn cannot(verb: &str, path: &Path) -> impl Fn(std::io::Error) -> String {
+    move |error| format!("cannot {verb} {}: {error}", path.display())
+}

@@ -42,8 +42,7 @@ pub(crate) fn run(quick: bool) -> Outcome {
     let started = Instant::now();
     let target = workspace::target()?;
     let logs = target.join("test-logs");
-    std::fs::create_dir_all(&logs)
-        .map_err(|error| format!("cannot create {}: {error}", logs.display()))?;
+    std::fs::create_dir_all(&logs).map_err(shell::cannot("create", &logs))?;
 
     let mut server = None;
     let mut reports = vec![Report::of("build of skep", |_| {

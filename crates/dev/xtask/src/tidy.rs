@@ -16,7 +16,7 @@ mod orphans;
 mod source;
 mod words;
 
-use crate::shell::Outcome;
+use crate::shell::{self, Outcome};
 use crate::workspace;
 use source::Source;
 use std::path::Path;
@@ -35,8 +35,7 @@ impl Tree {
         let metadata = workspace::metadata()?;
         let mut sources = Vec::new();
         for path in workspace::files(root)? {
-            let bytes = std::fs::read(root.join(&path))
-                .map_err(|error| format!("cannot read {}: {error}", path.display()))?;
+            let bytes = std::fs::read(root.join(&path)).map_err(shell::cannot("read", &path))?;
             sources.push(Source { path, bytes });
         }
         let mut detached = Vec::new();

@@ -164,7 +164,7 @@ impl Load {
     fn keep(&self, report: &str) -> Result<(), String> {
         let path = self.folder.join("reports.jsonl");
         let line = format!("{}\n", report.split_whitespace().collect::<Vec<_>>().join(" "));
-        append(&path, &line).map_err(|error| format!("cannot write {}: {error}", path.display()))
+        append(&path, &line).map_err(shell::cannot("write", &path))
     }
 }
 

@@ -141,8 +141,7 @@ impl Measured<'_> {
         // A server makes the folder, and its view is replaced.
         self.start(&data, "on")?.0.stop()?;
         let view = data.join("view");
-        std::fs::remove_dir_all(&view)
-            .map_err(|error| format!("cannot empty {}: {error}", view.display()))?;
+        std::fs::remove_dir_all(&view).map_err(shell::cannot("empty", &view))?;
         eprintln!("writing a history of {} instances ...", self.instances);
         let mut history = Command::new(self.history()?);
         history.arg(&view).arg(self.instances.to_string());

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 
 use super::{Against, Options, run_suites, server_binary};
-use crate::shell::Outcome;
+use crate::shell::{self, Outcome};
 use crate::workspace;
 
 /// Runs the suites that are asked for against one gateway after the other; those that only search use all at once.
@@ -74,7 +74,7 @@ impl LocalCluster {
             .env("SKEP_DOCUMENTS_DIR", self.folder.join("documents"))
             .stdin(Stdio::null())
             .output()
-            .map_err(|error| format!("cannot start {}: {error}", self.binary.display()))?;
+            .map_err(shell::cannot("start", &self.binary))?;
         if output.status.success() {
             return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
         }

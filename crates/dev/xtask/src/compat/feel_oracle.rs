@@ -59,8 +59,7 @@ fn oracle() -> std::process::Command {
 /// The driver's classes, and the libraries that its build has listed.
 fn classpath(places: &Places) -> Result<OsString, String> {
     let list = places.made.join("target/classpath");
-    let libraries = std::fs::read_to_string(&list)
-        .map_err(|error| format!("cannot read {}: {error}", list.display()))?;
+    let libraries = std::fs::read_to_string(&list).map_err(shell::cannot("read", &list))?;
     let paths = std::env::split_paths(&libraries).chain([places.made.join("target/classes")]);
     std::env::join_paths(paths).map_err(|error| format!("invalid class path: {error}"))
 }

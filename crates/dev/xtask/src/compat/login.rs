@@ -136,8 +136,7 @@ impl<'a> Setup<'a> {
 
     fn serve(&self, name: &str) -> Result<(Server, Node), String> {
         let node = Node { ports: Ports::reserve()?, folder: self.folder.join(name) };
-        std::fs::create_dir_all(&node.folder)
-            .map_err(|error| format!("cannot create {}: {error}", node.folder.display()))?;
+        std::fs::create_dir_all(&node.folder).map_err(shell::cannot("create", &node.folder))?;
         let flags = [
             ["--config", &self.file("skep.yaml")],
             ["--tls-cert", &self.file("server.crt")],
@@ -167,5 +166,5 @@ impl<'a> Setup<'a> {
 }
 
 fn write(file: &Path, text: &str) -> Outcome {
-    std::fs::write(file, text).map_err(|error| format!("cannot write {}: {error}", file.display()))
+    std::fs::write(file, text).map_err(shell::cannot("write", file))
 }

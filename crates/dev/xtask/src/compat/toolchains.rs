@@ -31,7 +31,7 @@ fn is_installed_from(recipe: &Path, made: &Path) -> bool {
 fn remember(recipe: &Path, made: &Path) -> Outcome {
     std::fs::copy(recipe, made.join("installed-from"))
         .map(|_| ())
-        .map_err(|error| format!("cannot write to {}: {error}", made.display()))
+        .map_err(shell::cannot("write to", made))
 }
 
 pub(super) fn maven(places: &Places, goal: &str) -> Command {

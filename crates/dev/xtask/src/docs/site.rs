@@ -33,8 +33,7 @@ pub(super) fn build(repository: &Repository, folder: &Path) -> Outcome {
         }
     }
     if folder.exists() {
-        std::fs::remove_dir_all(folder)
-            .map_err(|error| format!("cannot remove {}: {error}", folder.display()))?;
+        std::fs::remove_dir_all(folder).map_err(shell::cannot("remove", folder))?;
     }
     write(&folder.join("book.toml"), repository.text(CONFIG).unwrap_or_default().as_bytes())?;
     for (path, content) in stage(repository) {
