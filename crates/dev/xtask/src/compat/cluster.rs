@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 
 use super::{Against, Options, run_suites, server_binary};
-use crate::shell::Outcome;
+use crate::shell::{self, Outcome};
 use crate::workspace;
 
 /// Runs the suites that are asked for against one gateway after the other; those that only search use all at once.
@@ -39,9 +39,7 @@ impl LocalCluster {
     fn start(binary: &Path, folder: PathBuf, netns: bool) -> Result<Self, String> {
         let cluster = Self { binary: binary.to_owned(), folder };
         let mut arguments = vec!["start", "--plan", "production-s"];
-        if netns {
-            arguments.push("--netns");
-        }
+        arguments.extend(netns.then_some("--netns"));
         cluster.ask(&arguments)?;
         Ok(cluster)
     }
@@ -56,14 +54,8 @@ impl LocalCluster {
             .iter()
             .filter(|node| node["kind"] == "gateway")
             .map(|node| {
-                let against = Against {
-                    grpc: text(node, "grpc"),
-                    rest: text(node, "rest"),
-                    management: None,
-                    gateways: None,
-                    protected: None,
-                };
-                (text(node, "name"), against)
+                let (grpc, rest) = (text(node, "grpc"), text(node, "rest"));
+                (text(node, "name"), Against { grpc, rest, ..Against::default() })
             })
             .collect();
         if gateways.is_empty() {
@@ -82,7 +74,7 @@ impl LocalCluster {
             .env("SKEP_DOCUMENTS_DIR", self.folder.join("documents"))
             .stdin(Stdio::null())
             .output()
-            .map_err(|error| format!("cannot start {}: {error}", self.binary.display()))?;
+            .map_err(shell::cannot("start", &self.binary))?;
         if output.status.success() {
             return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
         }
