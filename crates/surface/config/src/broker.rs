@@ -221,7 +221,7 @@ fn cluster(resolver: &mut Resolver) -> Option<ClusterSettings> {
     let ClusterSettings { cluster_id, peers, bind, advertise, join, .. } = cluster.clone();
     let (node_id, valid) = (node_id::read(resolver), ClusterSettings::default);
     let mut check = |settings: &[&Declaration], part: ClusterSettings| {
-        reject(resolver, settings, part.check(node_id));
+        resolver.check(settings, part.check(node_id));
     };
     check(&[&CLUSTER_ID], ClusterSettings { cluster_id, ..valid() });
     check(&[&PEERS, &JOIN, &NODE_ID], ClusterSettings { peers, join, ..valid() });
@@ -237,20 +237,10 @@ fn timeouts(resolver: &mut Resolver) -> Timeouts {
     let checked = Timeouts { heartbeat, election, ..Timeouts::default() }.check();
     match checked {
         Err(SettingsError::Timeout { setting, .. }) if setting == HEARTBEAT_INTERVAL.key => {
-            reject(resolver, &[&HEARTBEAT_INTERVAL], checked);
+            resolver.check(&[&HEARTBEAT_INTERVAL], checked)
         }
-        _ => reject(resolver, &[&ELECTION_TIMEOUT, &HEARTBEAT_INTERVAL], checked),
-    }
-    reject(resolver, &[&FLUSH_TIMEOUT], Timeouts { flush, ..Timeouts::default() }.check());
+        _ => resolver.check(&[&ELECTION_TIMEOUT, &HEARTBEAT_INTERVAL], checked),
+    };
+    resolver.check(&[&FLUSH_TIMEOUT], Timeouts { flush, ..Timeouts::default() }.check());
     Timeouts { heartbeat, election, flush }
-}
-
-pub(crate) fn reject(
-    resolver: &mut Resolver,
-    settings: &[&Declaration],
-    checked: Result<(), SettingsError>,
-) {
-    if let Err(error) = checked {
-        resolver.reject(settings, error);
-    }
 }

@@ -94,18 +94,12 @@ impl CommonConfig {
             trusted_hosts: resolver.get(&TRUSTED_HOSTS).unwrap_or_default().and(public_host),
             identity: IdentityConfig::read(resolver),
             access,
-            recovery_token: recovery_token(resolver).unwrap_or_else(|error| {
-                resolver.reject(&[&RECOVERY_TOKEN_FILE], error);
-                None
-            }),
+            recovery_token: recovery_token(resolver),
             documents: DocumentConfig::read(resolver),
             connectors: crate::connectors::embedded(resolver, &secrets),
             secrets,
             tenant_rate_limits: resolver.get(&TENANT_RATE_LIMIT),
-            chaos_token: chaos_token(resolver).unwrap_or_else(|error| {
-                resolver.reject(&[&CHAOS_TOKEN_FILE, &CHAOS_TOKEN, &CHAOS], error);
-                None
-            }),
+            chaos_token: chaos_token(resolver),
             log_format: resolver.get(&LOG_FORMAT),
             log_level: resolver.get(&LOG_LEVEL),
             traces: TraceConfig::read(resolver),
@@ -133,31 +127,30 @@ fn base_path(resolver: &mut Resolver) -> BasePath {
     }
 }
 
-fn chaos_token(resolver: &Resolver) -> Result<Option<Secret>, String> {
+fn chaos_token(resolver: &mut Resolver) -> Option<Secret> {
     if !resolver.get(&CHAOS) {
-        return Ok(None);
+        return None;
     }
-    let token = match resolver.get(&CHAOS_TOKEN_FILE) {
-        Some(file) => variables::read_text(&file).map_err(|failure| failure.text())?,
-        None => {
-            let missing = "--chaos needs a token: set --chaos-token-file or SKEP_CHAOS_TOKEN";
-            resolver.get(&CHAOS_TOKEN).ok_or(missing)?.0
-        }
+    let missing = "--chaos needs a token: set --chaos-token-file or SKEP_CHAOS_TOKEN";
+    let text = match resolver.get(&CHAOS_TOKEN_FILE) {
+        Some(file) => variables::read_text(&file).map_err(|failure| failure.text()),
+        None => resolver.get(&CHAOS_TOKEN).map(|it| it.0).ok_or_else(|| missing.to_owned()),
     };
-    valid_token("chaos", &token)
+    let token = text.and_then(|text| valid_token("chaos", &text));
+    resolver.check(&[&CHAOS_TOKEN_FILE, &CHAOS_TOKEN, &CHAOS], token)
 }
 
-fn recovery_token(resolver: &Resolver) -> Result<Option<Secret>, String> {
-    let Some(file) = resolver.get(&RECOVERY_TOKEN_FILE) else { return Ok(None) };
-    valid_token("recovery", &variables::read_text(&file).map_err(|failure| failure.text())?)
+fn recovery_token(resolver: &mut Resolver) -> Option<Secret> {
+    let text = variables::read_text(&resolver.get(&RECOVERY_TOKEN_FILE)?).map_err(|it| it.text());
+    resolver.check(&[&RECOVERY_TOKEN_FILE], text.and_then(|text| valid_token("recovery", &text)))
 }
 
-fn valid_token(purpose: &str, token: &str) -> Result<Option<Secret>, String> {
+fn valid_token(purpose: &str, token: &str) -> Result<Secret, String> {
     let token = token.trim();
     if token.len() < CHAOS_TOKEN_BYTES_MIN || !token.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Err(format!(
             "the {purpose} token needs at least {CHAOS_TOKEN_BYTES_MIN} characters, all visible ASCII"
         ));
     }
-    Ok(Some(Secret(token.to_owned())))
+    Ok(Secret(token.to_owned()))
 }

@@ -4,6 +4,7 @@
 use crate::properties::Properties;
 use crate::redact;
 use crate::report::Problem;
+use crate::values;
 
 const SIZE: [&str; 2] = ["ZEEBE_BROKER_CLUSTER_CLUSTERSIZE", "CAMUNDA_CLUSTER_SIZE"];
 const POINTS: [&str; 2] =
@@ -26,8 +27,7 @@ pub(crate) fn check(properties: &Properties) -> Option<Problem> {
 
 /// The equivalent `--peers` value; with placeholders unless there is one contact point for each broker.
 fn peers(brokers: usize, points: &str) -> String {
-    let points: Vec<&str> =
-        points.split(',').map(str::trim).filter(|point| !point.is_empty()).collect();
+    let points: Vec<&str> = values::items(points).collect();
     let address = |id: usize| match points.get(id).copied().filter(|_| points.len() == brokers) {
         Some(point) if point.contains(':') => point.to_owned(),
         Some(host) => format!("{host}:{PORT}"),

@@ -119,9 +119,7 @@ impl DocumentLocation {
             timeout: DOCUMENT_STORE_TIMEOUT,
             variables: resolver.provider_variables.clone(),
         };
-        if let Err(error) = config.check() {
-            resolver.reject(&[&DOCUMENTS_URL], error);
-        }
+        resolver.check(&[&DOCUMENTS_URL], config.check());
         Some(Self::Bucket(Box::new(config)))
     }
 }

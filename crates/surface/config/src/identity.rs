@@ -11,6 +11,7 @@ use crate::properties::{Property, canonical};
 use crate::report::Problem;
 use crate::resolver::Resolver;
 use crate::settings::{ADMIN_PASSWORD, ADMIN_PASSWORD_FILE, IDENTITY_MAX_AGE};
+use crate::values;
 
 const PREFIX: &str = "CAMUNDASECURITYINITIALIZATION";
 
@@ -113,7 +114,7 @@ impl IdentityConfig {
                 row.resource_id = text("RESOURCEID");
                 row.resource_property_name = text("RESOURCEPROPERTYNAME");
                 let permissions = [take("PERMISSIONS"), take("PERMISSIONTYPES")].concat();
-                let permissions = permissions.into_iter().flat_map(values);
+                let permissions = permissions.into_iter().flat_map(|it| values::items(&it.value));
                 row.permission_types = permissions.map(str::to_ascii_uppercase).collect();
             }
             _ => row.description = text("DESCRIPTION"),
@@ -131,7 +132,7 @@ impl IdentityConfig {
                     self.problems.push(Problem::at(&property.origin, "unknown setting"));
                     continue;
                 };
-                for other in values(property) {
+                for other in values::items(&property.value) {
                     let row = match (entity_type, listed) {
                         (EntityType::Group, EntityType::Role) => {
                             IdentityRecord::entity(listed, other).with_member(entity_type, &id)
@@ -158,7 +159,7 @@ impl IdentityConfig {
             let error = "expected a default or configured role, then users, clients, groups or mapping-rules";
             return self.problems.push(Problem::at(&property.origin, error));
         };
-        for id in values(property) {
+        for id in values::items(&property.value) {
             let row = IdentityRecord::entity(EntityType::Role, role).with_member(member_type, id);
             self.add(property, row, None);
         }
@@ -173,10 +174,6 @@ fn split_item(name: &str) -> Option<((EntityType, &str, u32), &str)> {
     Some(((*entity_type, list, index.parse().ok()?), field))
 }
 
-fn values(property: &Property) -> impl Iterator<Item = &str> {
-    property.value.split(',').map(str::trim).filter(|it| !it.is_empty())
-}
-
 /// The password that the first administrator is to have, if one is set.
 pub(crate) fn admin_password(resolver: &mut Resolver) -> Option<Password> {
     let text = match resolver.get(&ADMIN_PASSWORD_FILE) {
@@ -184,8 +181,7 @@ pub(crate) fn admin_password(resolver: &mut Resolver) -> Option<Password> {
         None => Ok(resolver.get(&ADMIN_PASSWORD)?.0),
     };
     let checked = |text: String| Password::new(text.trim().to_owned()).map_err(|it| it.message);
-    let reject = |error| resolver.reject(&[&ADMIN_PASSWORD_FILE, &ADMIN_PASSWORD], error);
-    text.and_then(checked).map_err(reject).ok()
+    resolver.check(&[&ADMIN_PASSWORD_FILE, &ADMIN_PASSWORD], text.and_then(checked))
 }
 
 #[cfg(test)]

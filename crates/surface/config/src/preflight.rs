@@ -7,7 +7,7 @@ use std::path::Path;
 use skep_broker_api::{ClusterConfig, GatewayConfig, Identity, IdentityError, StoredNodeIdentity};
 use skep_env::OsDisk;
 
-use crate::broker::{ServerConfig, reject};
+use crate::broker::ServerConfig;
 use crate::declaration::Role;
 use crate::flags::AnyOptions;
 use crate::gateway::GatewaySettings;
@@ -62,9 +62,9 @@ fn check_contact_points(resolver: &mut Resolver, brokers: Vec<String>, cluster_i
         GatewayConfig { cluster_id, brokers, client_address: String::new() }.check()
     };
     for broker in brokers {
-        reject(resolver, &[&BROKERS], check(broker, skep_broker_api::CLUSTER_ID_DEFAULT));
+        resolver.check(&[&BROKERS], check(broker, skep_broker_api::CLUSTER_ID_DEFAULT));
     }
-    reject(resolver, &[&CLUSTER_ID], check("localhost:26502".to_owned(), cluster_id));
+    resolver.check(&[&CLUSTER_ID], check("localhost:26502".to_owned(), cluster_id));
 }
 
 fn check_replication(resolver: &mut Resolver, config: &ServerConfig) {

@@ -292,6 +292,15 @@ impl Resolver {
         }
     }
 
+    /// The value of a check of `settings`. Its error is recorded as by [`Self::reject`].
+    pub(crate) fn check<T>(
+        &mut self,
+        settings: &[&Declaration],
+        result: Result<T, impl Display>,
+    ) -> Option<T> {
+        result.map_err(|error| self.reject(settings, error)).ok()
+    }
+
     /// Records a warning about a setting, with its origin unless it has the declared default.
     pub(crate) fn warn(&mut self, setting: &Declaration, message: impl Display) {
         let origin = self.origin(setting).cloned();
