@@ -36,9 +36,7 @@ pub(crate) struct Rpc(Uri);
 impl GrpcConnection {
     /// Opens a connection.
     pub(crate) async fn open(server: &Server) -> Result<Self, Failure> {
-        let fault = |error: &dyn std::fmt::Display| {
-            Failure::Unreachable(format!("cannot connect to {server}: {error}"))
-        };
+        let fault = |error| Failure::Unreachable(format!("cannot connect to {server}: {error}"));
         let stream = server.connect("h2").await?;
         let (send, connection) = client::Builder::new()
             .initial_window_size(STREAM_WINDOW_BYTES)
@@ -46,7 +44,7 @@ impl GrpcConnection {
             .enable_push(false)
             .handshake(stream)
             .await
-            .map_err(|error| fault(&error))?;
+            .map_err(fault)?;
         let broken = Rc::new(RefCell::new(None));
         let reason = Rc::clone(&broken);
         tokio::task::spawn_local(async move {

@@ -84,14 +84,14 @@ impl Refusal {
     }
 
     /// A connection that failed.
-    pub(crate) fn connection(error: &dyn std::fmt::Display) -> Self {
+    pub(crate) fn connection(error: impl std::fmt::Display) -> Self {
         Self { code: "CONNECTION".into(), message: error.to_string(), is_backpressure: false }
     }
 }
 
 impl From<h2::Error> for Refusal {
     fn from(error: h2::Error) -> Self {
-        Self::connection(&error)
+        Self::connection(error)
     }
 }
 

@@ -73,7 +73,7 @@ impl RestPool {
 
     async fn send(&self, method: Method, path: &str, body: Bytes) -> Result<Bytes, Refusal> {
         // The semaphore is never closed.
-        let _slot = self.slots.acquire().await.map_err(|error| Refusal::connection(&error))?;
+        let _slot = self.slots.acquire().await.map_err(Refusal::connection)?;
         let send = |authorization| {
             self.send_on_a_connection(authorization, method.clone(), path, body.clone())
         };
@@ -102,21 +102,20 @@ impl RestPool {
             Some(connection) if !connection.is_closed() => connection,
             _ => self.open().await?,
         };
-        connection.ready().await.map_err(|error| Refusal::connection(&error))?;
+        connection.ready().await.map_err(Refusal::connection)?;
         let mut request = Request::new(Full::new(body));
         *request.method_mut() = method;
         let uri = match self.server.path() {
             "" => path.parse::<http::Uri>(),
             prefix => format!("{prefix}{path}").parse(),
         };
-        *request.uri_mut() = uri.map_err(|error| Refusal::connection(&error))?;
+        *request.uri_mut() = uri.map_err(Refusal::connection)?;
         *request.headers_mut() = self.headers.clone();
         request.headers_mut().extend(authorization.map(|value| (AUTHORIZATION, value)));
-        let response =
-            connection.send_request(request).await.map_err(|error| Refusal::connection(&error))?;
+        let response = connection.send_request(request).await.map_err(Refusal::connection)?;
         let status = response.status();
         let body = response.into_body().collect().await;
-        let body = body.map_err(|error| Refusal::connection(&error))?.to_bytes();
+        let body = body.map_err(Refusal::connection)?.to_bytes();
         self.idle.borrow_mut().push(connection);
         if status.is_success() {
             return Ok(body);
@@ -127,10 +126,9 @@ impl RestPool {
     }
 
     async fn open(&self) -> Result<SendRequest<Full<Bytes>>, Refusal> {
-        let fault = |error: &dyn std::fmt::Display| Refusal::connection(error);
-        let stream = self.server.connect("http/1.1").await.map_err(|it| fault(&it.text()))?;
-        let (send, connection) =
-            http1::handshake(TokioIo::new(stream)).await.map_err(|error| fault(&error))?;
+        let stream = self.server.connect("http/1.1").await;
+        let stream = TokioIo::new(stream.map_err(|it| Refusal::connection(it.text()))?);
+        let (send, connection) = http1::handshake(stream).await.map_err(Refusal::connection)?;
         tokio::task::spawn_local(async move {
             // The next request on it finds the connection closed and opens another.
             let _ = connection.await;
