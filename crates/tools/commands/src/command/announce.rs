@@ -11,13 +11,10 @@ use crate::failure::Failure;
 use crate::output::print_line;
 
 /// The parts of the banner that differ between brokers and gateways.
-pub(super) struct Banner {
+pub(super) struct Banner<'a> {
     /// `broker` or `gateway`.
     pub(super) role: &'static str,
-    /// Whether requests need credentials.
-    pub(super) authenticates: bool,
-    /// The prefix of the REST port's paths.
-    pub(super) base_path: String,
+    pub(super) config: &'a CommonConfig,
     /// Labels and values.
     pub(super) rows: Vec<(&'static str, String)>,
     /// Commands to try, without `skep`.
@@ -37,23 +34,18 @@ fn rest_url(addresses: &BoundAddresses, base_path: &str) -> String {
     format!("{}://{}{base_path}", scheme(addresses.has_tls.rest), reachable(addresses.rest))
 }
 
-impl Banner {
+impl Banner<'_> {
     /// Prints the banner to stdout, or logs one entry if the log is JSON.
-    pub(super) fn announce(
-        &self,
-        config: &CommonConfig,
-        server: &Server,
-        started: Instant,
-    ) -> Result<(), Failure> {
+    pub(super) fn announce(&self, server: &Server, started: Instant) -> Result<(), Failure> {
         let took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         let Server { addresses, has_console, .. } = server;
-        if config.log_format == LogFormat::Json {
+        if self.config.log_format == LogFormat::Json {
             tracing::info!(
                 took_ms,
                 grpc = %addresses.grpc,
                 rest = %addresses.rest,
                 management = %addresses.management,
-                console = console_url(addresses, &self.base_path),
+                console = console_url(addresses, &self.config.base_path.to_string()),
                 has_console,
                 partitions = self.broker.map(|(_, partitions)| partitions),
                 node_id = self.broker.map(|(node_id, _)| node_id),
@@ -78,10 +70,11 @@ impl Banner {
         let has_tls = addresses.has_tls;
         let grpc_url = if has_tls.grpc { format!("https://{grpc}") } else { grpc.to_string() };
         let management = format!("{}://{management}", scheme(has_tls.management));
+        let base_path = self.config.base_path.to_string();
         let endpoints = [
             ("gRPC", grpc_url.clone()),
-            ("REST", format!("{}/v2", rest_url(addresses, &self.base_path))),
-            ("console", format!("{}{missing}", console_url(addresses, &self.base_path))),
+            ("REST", format!("{}/v2", rest_url(addresses, &base_path))),
+            ("console", format!("{}{missing}", console_url(addresses, &base_path))),
             ("management", format!("{management}/health  /metrics  /actuator/loggers")),
         ];
         let mut text = format!("skep {version} started as a {role} after {took_ms} ms\n\n");
@@ -89,7 +82,7 @@ impl Banner {
             text += &format!("  {label:<12}{value}\n");
         }
         let (is_exposed, is_plaintext) = exposure(addresses);
-        if is_exposed && !self.authenticates {
+        if is_exposed && !self.config.access.policy.authenticates {
             let tls = if is_plaintext { " and no TLS" } else { "" };
             text += &format!(
                 "\n  The API is unprotected: these ports have no authentication{tls} (--auth).\n"

@@ -39,19 +39,18 @@ impl GatewayArgs {
         server::runtime()?.block_on(async {
             let mut stop = StopSignals::new()?;
             let server = Server::start_gateway(&settings, logs).await?;
-            banner(&settings).announce(&settings.common, &server, started)?;
+            banner(&settings).announce(&server, started)?;
             serve_until_stopped(server, &mut stop).await
         })
     }
 }
 
-fn banner(settings: &GatewaySettings) -> Banner {
+fn banner(settings: &GatewaySettings) -> Banner<'_> {
     let cluster =
         format!("{}, contact points {}", settings.cluster_id, settings.brokers.join(", "));
     Banner {
         role: "gateway",
-        authenticates: settings.common.access.policy.authenticates,
-        base_path: settings.common.base_path.to_string(),
+        config: &settings.common,
         rows: vec![("cluster", cluster)],
         next: &["status", "deploy FILE.bpmn"],
         message: "skep gateway is serving",

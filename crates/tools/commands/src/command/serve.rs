@@ -71,7 +71,7 @@ impl ServeArgs {
         server::broker_runtime(&config)?.block_on(async {
             let mut stop = StopSignals::new()?;
             let server = start_unless_stopped(Server::start(&config, logs)).await?;
-            banner(&config).announce(&config.common, &server, started)?;
+            banner(&config).announce(&server, started)?;
             if config.common.log_format == LogFormat::Text {
                 skep_env::task::spawn(print_admin_password_file(server.admin_password_file()));
             }
@@ -141,7 +141,7 @@ pub(super) fn environment() -> BTreeMap<String, String> {
     std::env::vars_os().filter_map(text).collect()
 }
 
-fn banner(config: &ServerConfig) -> Banner {
+fn banner(config: &ServerConfig) -> Banner<'_> {
     let data = if config.in_memory {
         "in memory; lost when the server stops".to_owned()
     } else {
@@ -165,8 +165,7 @@ fn banner(config: &ServerConfig) -> Banner {
     rows.push(("clock", clock.to_owned()));
     Banner {
         role: "broker",
-        authenticates: config.common.access.policy.authenticates,
-        base_path: config.common.base_path.to_string(),
+        config: &config.common,
         rows,
         next: &[
             "deploy FILE.bpmn",
