@@ -69,14 +69,11 @@ impl MigrateArgs {
             }),
             operation_reference: self.operation.reference,
         };
-        if self.dry_run {
-            client.check_migration(request).await?;
-        } else {
-            client.migrate_process_instance(request).await?;
-        }
         let text = if self.dry_run {
+            client.check_migration(request).await?;
             format!("process instance {key} can be migrated to {target}; nothing was changed")
         } else {
+            client.migrate_process_instance(request).await?;
             format!("migrated process instance {key} to {target}")
         };
         let mappings: serde_json::Map<String, Value> =

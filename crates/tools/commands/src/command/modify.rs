@@ -28,8 +28,8 @@ pub(crate) struct ModifyArgs {
     activate: Vec<String>,
 
     /// Terminate all instances of an element, or one element instance; repeatable
-    #[arg(long, value_name = "ELEMENT_ID|KEY")]
-    terminate: Vec<Element>,
+    #[arg(long, value_name = "ELEMENT_ID|KEY", value_parser = element)]
+    terminate: Vec<TerminateInstruction>,
 
     /// Terminate one element and activate another instead; repeatable
     #[arg(long = "move", value_name = "FROM:TO")]
@@ -52,31 +52,21 @@ pub(crate) struct ModifyArgs {
 }
 
 /// An element, or one instance of it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Element {
-    Id(String),
-    Instance(i64),
-}
-
-impl std::str::FromStr for Element {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        if text.is_empty() {
-            return Err("expected an element ID or an element instance key".into());
-        }
-        // No BPMN id is all digits.
-        if text.bytes().all(|byte| byte.is_ascii_digit()) {
-            let key = text.parse().map_err(|_| "the number is too large for a key".to_owned())?;
-            return Ok(Self::Instance(key));
-        }
-        Ok(Self::Id(text.to_owned()))
+fn element(text: &str) -> Result<TerminateInstruction, String> {
+    if text.is_empty() {
+        return Err("expected an element ID or an element instance key".into());
     }
+    // No BPMN id is all digits.
+    if text.bytes().all(|byte| byte.is_ascii_digit()) {
+        let key = text.parse().map_err(|_| "the number is too large for a key".to_owned())?;
+        return Ok(TerminateInstruction { element_instance_key: key, ..Default::default() });
+    }
+    Ok(TerminateInstruction { element_id: text.to_owned(), ..Default::default() })
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 struct Move {
-    from: Element,
+    from: TerminateInstruction,
     to: String,
 }
 
@@ -86,7 +76,7 @@ impl std::str::FromStr for Move {
     fn from_str(text: &str) -> Result<Self, String> {
         match text.split_once(':') {
             Some((from, to)) if !to.is_empty() => {
-                Ok(Self { from: from.parse()?, to: to.to_owned() })
+                Ok(Self { from: element(from)?, to: to.to_owned() })
             }
             _ => Err("expected FROM:TO element IDs, for example pay:ship".into()),
         }
@@ -98,16 +88,13 @@ impl ModifyArgs {
         let key = self.process_instance_key;
         let request = self.request()?;
         let client = cx.connect().await?;
-        if self.dry_run {
+        let text = if self.dry_run {
             // A server without this query also ignores the dry-run flag, and would modify the instance.
             active_elements(&client, key).await?;
             client.check_modification(request).await?;
-        } else {
-            client.modify_process_instance(request).await?;
-        }
-        let text = if self.dry_run {
             format!("the modification of process instance {key} is valid; nothing was changed")
         } else {
+            client.modify_process_instance(request).await?;
             format!("modified process instance {key}")
         };
         cx.format
@@ -134,18 +121,14 @@ impl ModifyArgs {
         let move_instructions = self
             .moves
             .iter()
-            .map(|it| {
-                let TerminateInstruction { element_instance_key, element_id } =
-                    termination(&it.from);
-                MoveInstruction {
-                    source_element_instance_key: element_instance_key,
-                    source_element_id: element_id,
-                    target_element_id: it.to.clone(),
-                    variable_instructions: std::mem::take(&mut variables),
-                    ancestor_element_instance_key: ancestor,
-                    infer_ancestor_scope_from_source_hierarchy: self.ancestor.is_none(),
-                    ..MoveInstruction::default()
-                }
+            .map(|it| MoveInstruction {
+                source_element_instance_key: it.from.element_instance_key,
+                source_element_id: it.from.element_id.clone(),
+                target_element_id: it.to.clone(),
+                variable_instructions: std::mem::take(&mut variables),
+                ancestor_element_instance_key: ancestor,
+                infer_ancestor_scope_from_source_hierarchy: self.ancestor.is_none(),
+                ..MoveInstruction::default()
             })
             .collect();
         if !variables.is_empty() {
@@ -155,21 +138,10 @@ impl ModifyArgs {
         Ok(ModifyProcessInstanceRequest {
             process_instance_key: self.process_instance_key,
             activate_instructions,
-            terminate_instructions: self.terminate.iter().map(termination).collect(),
+            terminate_instructions: self.terminate.clone(),
             move_instructions,
             operation_reference: self.operation.reference,
         })
-    }
-}
-
-fn termination(element: &Element) -> TerminateInstruction {
-    match element {
-        Element::Id(id) => {
-            TerminateInstruction { element_id: id.clone(), ..TerminateInstruction::default() }
-        }
-        Element::Instance(key) => {
-            TerminateInstruction { element_instance_key: *key, ..TerminateInstruction::default() }
-        }
     }
 }
 
