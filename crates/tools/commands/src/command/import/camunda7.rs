@@ -5,10 +5,9 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 use skep_import::{BinaryVariables, Camunda7Options, Camunda7Source, Selection, VariableMapping};
 
-use super::{ImportArgs, cluster};
+use super::{ImportArgs, cluster, display};
 use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::{note, printable};
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Binary {
@@ -68,9 +67,7 @@ impl ImportArgs {
         let (server, timeout) = (self.remote.server(url)?, cx.connection.options().request_timeout);
         let cluster = cluster(&self.rest, &cx.connection)?;
         let mut source = Camunda7Source::open(server, timeout, &cluster, options)?;
-        for warning in source.notes() {
-            note!("warning: {}", printable(warning));
-        }
+        display::warn(source.notes());
         self.read(&mut source, cx)
     }
 }

@@ -9,12 +9,12 @@ use skep_import::{
     Camunda8Source, Counts, IdentityMode, IdentityOutcome, Remote, Selection, Status,
 };
 
-use super::display::counts_text;
+use super::display::{counts_text, warn};
 use super::from::Engine;
 use super::{ImportArgs, cluster};
 use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::{Format, note, print_line, printable};
+use crate::output::{Format, print_line, printable};
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Importing identity data")]
@@ -66,9 +66,7 @@ impl ImportArgs {
             return self.read_identity(remote, cx);
         }
         let mut source = Camunda8Source::open(remote, name, &selection, self.ignore_suspension)?;
-        for warning in source.warnings() {
-            note!("warning: {}", printable(warning));
-        }
+        warn(source.warnings());
         self.read(&mut source, cx)
     }
 
@@ -106,9 +104,7 @@ impl ImportArgs {
             _ => skep_import::import_identity,
         };
         let warnings = import(&cluster, remote, (mode, merged), &mut observe)?;
-        for warning in &warnings {
-            note!("warning: {}", printable(warning));
-        }
+        warn(&warnings);
         let json = json!({"identity": counts, "items": changes, "warnings": warnings});
         cx.format.done(&counts_text("identity data", &counts), &json)?;
         match (counts.failed(), mode) {

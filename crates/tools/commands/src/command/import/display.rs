@@ -97,6 +97,10 @@ fn failure_text(outcome: &Outcome) -> String {
     format!("{kind} {}{tenant} {status}:\n  {}", outcome.source_key, outcome.reasons.join("\n  "))
 }
 
+pub(super) fn warn(warnings: impl IntoIterator<Item = impl AsRef<str>>) {
+    warnings.into_iter().for_each(|it| note!("warning: {}", printable(it.as_ref())));
+}
+
 /// As in "instances: 2 imported, 1 rejected".
 pub(super) fn counts_text(what: &str, counts: &Counts) -> String {
     let parts = [

@@ -109,21 +109,17 @@ impl HistoryArgs {
                 filter[field] = state;
             }
         }
-        if let Some(business_id) = self.filters.business_id() {
+        for (option, given, field) in [
+            ("--business-id", self.filters.business_id(), kind.variables.and(Some("businessId"))),
+            ("--where", self.filters.variables(), kind.variables),
+        ] {
+            let Some(given) = given else { continue };
             if !kind.is_of_instances {
-                return Err(unknown("--business-id", kind));
+                return Err(unknown(option, kind));
             }
-            // Other kinds look up their process instances first.
-            if kind.variables.is_some() {
-                filter["businessId"] = business_id;
-            }
-        }
-        if let Some(variables) = self.filters.variables() {
-            if !kind.is_of_instances {
-                return Err(unknown("--where", kind));
-            }
-            if let Some(field) = kind.variables {
-                filter[field] = variables;
+            // Kinds without the field look up their process instances first.
+            if let Some(field) = field {
+                filter[field] = given;
             }
         }
         Ok(filter)
