@@ -3,17 +3,18 @@
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
 
+use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
 use super::plan::Plan;
 
 /// The role of a node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeKind {
-    /// Holds partitions.
+    /// Has no replicas until the cluster is scaled
     Broker,
-    /// Stateless; routes requests to the brokers.
+    /// Discovers the brokers automatically
     Gateway,
 }
 

@@ -9,8 +9,10 @@ use std::io::{self, Read, Write};
 use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
 use std::time::{Duration, Instant};
 
+use clap::Args;
 use skep_env::task::spawn_thread;
 use skep_env::tunnel::open_tunnel;
+use skep_terminal::duration;
 use skep_terminal::failure::Failure;
 
 use super::network;
@@ -28,13 +30,18 @@ const DEVICE_QUEUE: &str = "10000";
 const ENDED_BY_OTHERS: Duration = Duration::from_secs(10);
 
 /// The effect of a relay on packets.
-#[derive(Debug, Clone, Copy, PartialEq)]
+#[derive(Debug, Clone, Copy, PartialEq, Args)]
 pub struct WireSettings {
-    /// The added delay.
+    /// Added latency
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub delay: Duration,
-    /// Share of packets that are lost, 0 to 1.
+
+    /// Packet loss, 0 to 1
+    #[arg(long, value_name = "SHARE", default_value_t = 0.0)]
     pub loss: f64,
-    /// The seed for packet loss.
+
+    /// Random seed of the packet loss
+    #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     pub seed: u64,
 }
 

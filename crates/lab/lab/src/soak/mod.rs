@@ -9,6 +9,7 @@ mod round;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use clap::Args;
 use serde_json::{Value, json};
 use skep_check::check::Violation;
 use skep_env::{OsRandom, Random};
@@ -31,18 +32,27 @@ const FOUND: u8 = 8;
 const INTERRUPTED: i32 = 13;
 
 /// Options of a soak.
-#[derive(Debug)]
+#[derive(Debug, Args)]
 pub struct Settings {
-    /// No new round starts after this time.
-    pub time: Duration,
-    /// The seed for all rounds; random if absent.
-    pub seed: Option<u64>,
-    /// Only this round of the seed.
-    pub round: Option<u64>,
-    /// Folder of the cluster.
-    pub cluster: PathBuf,
-    /// Folder for experiments, journals and logs of the rounds.
-    pub report: PathBuf,
+    /// Duration in minutes; the last round runs to its end
+    #[arg(long, value_name = "N", default_value_t = 10)]
+    minutes: u64,
+
+    /// Random seed [default: random, and printed]
+    #[arg(long, value_name = "NUMBER")]
+    seed: Option<u64>,
+
+    /// Run only this round of the seed
+    #[arg(long, value_name = "N", requires = "seed")]
+    round: Option<u64>,
+
+    /// Folder of the local cluster
+    #[arg(long, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER", default_value = "skep-cluster")]
+    dir: PathBuf,
+
+    /// Folder for experiments, journals and logs of the rounds
+    #[arg(long, value_name = "FOLDER", default_value = "skep-soak")]
+    report: PathBuf,
 }
 
 /// The results of all rounds.
@@ -74,7 +84,8 @@ impl Settings {
     /// # Errors
     /// When there is no cluster, or a round cannot be run. Failed rounds are in the report.
     pub fn run(self) -> Result<Report, Failure> {
-        let cluster = admin::full_path(&self.cluster)?;
+        let time = Duration::from_secs(self.minutes * 60);
+        let cluster = admin::full_path(&self.dir)?;
         let state = admin::existing(&cluster)?;
         let mut invariants = Invariants::of(&state);
         if invariants.is_none() {
@@ -100,8 +111,7 @@ impl Settings {
         let mut number = self.round.unwrap_or(0);
         while !soak.stop.is_set() {
             let mut round = soak.run_round(number)?;
-            let is_last =
-                self.round.is_some() || began.elapsed() >= self.time || soak.stop.is_set();
+            let is_last = self.round.is_some() || began.elapsed() >= time || soak.stop.is_set();
             let looked = Instant::now();
             if let Some(invariants) = &mut invariants {
                 let has_passed = round.code == Some(0);

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use clap::Args;
 use skep_env::{Clock, SystemClock};
 use skep_protocol::COMPATIBLE_VERSION;
 use skep_terminal::failure::Failure;
@@ -42,25 +43,43 @@ const HEAL_MAX: Duration = Duration::from_secs(330);
 const GRACE: Duration = Duration::from_secs(10);
 
 /// Options of a suite.
-#[derive(Debug)]
+#[derive(Debug, Args)]
 pub struct Settings {
-    /// The plan: which cluster is started, and which experiments are run.
+    /// Cluster plan, which also selects the experiments
+    #[arg(long, value_enum, default_value_t = PlanName::ProductionS)]
     pub plan: PlanName,
-    /// Glob patterns for experiment paths; empty selects all.
+
+    /// Run only experiments whose path matches this glob; repeatable
+    #[arg(long, value_name = "GLOB")]
     pub only: Vec<String>,
-    /// A folder with a `manifest.yml`, whose experiments replace the built-in ones.
+
+    /// Folder with a manifest.yml and experiments to run instead of the built-in ones
+    #[arg(long, value_name = "FOLDER")]
     pub experiments: Option<PathBuf>,
-    /// Folder for journals, logs and the report.
+
+    /// Folder for journals, logs and the report
+    #[arg(long, value_name = "FOLDER", default_value = "skep-chaos-report")]
     pub report: PathBuf,
-    /// Leave the cluster running at the end.
+
+    /// Leave the cluster running at the end
+    #[arg(long)]
     pub keep: bool,
-    /// Give each node a network namespace of its own.
-    pub has_namespaces: bool,
-    /// Run the witness, which keeps sending small requests to every partition.
-    pub has_witness: bool,
-    /// Length of the long pauses in Zeebe's experiments, seconds.
+
+    /// Use fault points instead of network namespaces for network faults
+    #[arg(long)]
+    pub no_netns: bool,
+
+    /// Disable the witness client that probes every partition; the report then lacks downtime and
+    /// data-loss checks
+    #[arg(long)]
+    pub no_witness: bool,
+
+    /// Length of the long pauses in Zeebe's experiments, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 1)]
     pub settle: u64,
+
     /// Test this release instead of a temporary cluster.
+    #[arg(skip)]
     pub release: Option<Release>,
 }
 
@@ -75,7 +94,7 @@ impl Settings {
         files::create_dir(&self.report)?;
         let folder = admin::full_path(&self.report)?;
         let stop = Stop::listen()?;
-        let witness = if self.has_witness { Some(Witness::new(&folder)?) } else { None };
+        let witness = if self.no_witness { None } else { Some(Witness::new(&folder)?) };
         let mut suite = Suite {
             target: match &self.release {
                 Some(release) => Target::Kubernetes(Box::new(release.clone())),
@@ -234,7 +253,7 @@ impl Suite {
         note!("starting {plan} in {}", folder.display());
         let wait = START_SECONDS.to_string();
         let mut words = vec!["cluster", "start", "--plan", plan, "--wait", &wait, "--chaos"];
-        words.extend(self.settings.has_namespaces.then_some("--netns"));
+        words.extend((!self.settings.no_netns).then_some("--netns"));
         let Some(cause) = self.run_step(&words, "cluster-start.log", None)? else { return Ok(()) };
         let message = format!("the cluster does not start: {cause}");
         Err(Failure::guided(7, message, "Without root use --no-netns."))

@@ -23,29 +23,33 @@ use crate::target::Target;
 #[derive(Debug, Subcommand)]
 pub(crate) enum FaultsCommand {
     /// List the active faults
-    List(ListArgs),
+    #[command(
+        after_help = "Examples:\n  skep chaos faults list\n  skep --output json chaos faults list"
+    )]
+    List(TargetArgs),
     /// Inject a fault; returns when it is active
     Add(Box<AddArgs>),
     /// Clear faults; returns when they are inactive
     Clear(ClearArgs),
     /// List the crash points, and the commands that a fault can target
-    Points(PointsArgs),
+    #[command(after_help = "Example:\n  skep chaos faults points")]
+    Points(TargetArgs),
 }
 
 impl FaultsCommand {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         match self {
-            Self::List(args) => args.run(format),
+            Self::List(target) => list(&target, format),
             Self::Add(args) => args.run(format),
             Self::Clear(args) => args.run(format),
-            Self::Points(args) => args.run(format),
+            Self::Points(target) => points(&target, format),
         }
     }
 }
 
 /// Where the faults are: a cluster on this machine, a release on Kubernetes, or one node anywhere.
 #[derive(Debug, Args)]
-struct TargetArgs {
+pub(crate) struct TargetArgs {
     /// Folder of the local cluster
     #[arg(
         long,
@@ -105,26 +109,15 @@ impl TargetArgs {
     }
 }
 
-#[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  skep chaos faults list\n  skep --output json chaos faults list"
-)]
-pub(crate) struct ListArgs {
-    #[command(flatten)]
-    target: TargetArgs,
-}
-
-impl ListArgs {
-    fn run(self, format: Format) -> Result<(), Failure> {
-        let faults = match self.target.port()? {
-            Some(port) => node::list(&port)?,
-            None => self.target.with_faults(Faults::list)?,
-        };
-        if faults.is_empty() && format == Format::Table {
-            return format.done("No fault is active.", &Value::Null);
-        }
-        show(format, &faults)
+fn list(target: &TargetArgs, format: Format) -> Result<(), Failure> {
+    let faults = match target.port()? {
+        Some(port) => node::list(&port)?,
+        None => target.with_faults(Faults::list)?,
+    };
+    if faults.is_empty() && format == Format::Table {
+        return format.done("No fault is active.", &Value::Null);
     }
+    show(format, &faults)
 }
 
 fn show(format: Format, faults: &[ClusterFault]) -> Result<(), Failure> {
@@ -254,34 +247,23 @@ impl ClearArgs {
     }
 }
 
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep chaos faults points")]
-pub(crate) struct PointsArgs {
-    #[command(flatten)]
-    target: TargetArgs,
-}
-
-impl PointsArgs {
-    fn run(self, format: Format) -> Result<(), Failure> {
-        let all = match self.target.port()? {
-            Some(port) => Some(node::points(&port)?),
-            // The first node is a broker, which has all fault points.
-            None => {
-                self.target.with_faults(|it| it.ports()?.first().map(node::points).transpose())?
-            }
-        };
-        let Some(all) = all else {
-            return Err(Failure::guided(
-                5,
-                "no running node of this cluster has fault points".to_owned(),
-                "Run `skep cluster stop`, then `skep cluster start --chaos`; the data is kept.",
-            ));
-        };
-        if format == Format::Json {
-            return format.done("", &all);
-        }
-        let FaultTargets { points, commands, .. } = typed(&all)?;
-        format.list(&["name", "place"], &points.iter().map(|it| json!(it)).collect::<Vec<_>>())?;
-        format.done(&format!("\nCommands for --name:\n  {}", commands.join("\n  ")), &Value::Null)
+fn points(target: &TargetArgs, format: Format) -> Result<(), Failure> {
+    let all = match target.port()? {
+        Some(port) => Some(node::points(&port)?),
+        // The first node is a broker, which has all fault points.
+        None => target.with_faults(|it| it.ports()?.first().map(node::points).transpose())?,
+    };
+    let Some(all) = all else {
+        return Err(Failure::guided(
+            5,
+            "no running node of this cluster has fault points".to_owned(),
+            "Run `skep cluster stop`, then `skep cluster start --chaos`; the data is kept.",
+        ));
+    };
+    if format == Format::Json {
+        return format.done("", &all);
     }
+    let FaultTargets { points, commands, .. } = typed(&all)?;
+    format.list(&["name", "place"], &points.iter().map(|it| json!(it)).collect::<Vec<_>>())?;
+    format.done(&format!("\nCommands for --name:\n  {}", commands.join("\n  ")), &Value::Null)
 }

@@ -1,8 +1,5 @@
 //! `skep chaos soak`.
 
-use std::path::PathBuf;
-use std::time::Duration;
-
 use clap::Args;
 use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
@@ -25,37 +22,13 @@ Examples:
   skep chaos soak --seed 7 --round 12
   skep chaos soak --minutes 5 --dir ./skep-cluster --report ./soak")]
 pub(crate) struct SoakArgs {
-    /// Duration in minutes; the last round runs to its end
-    #[arg(long, value_name = "N", default_value_t = 10)]
-    minutes: u64,
-
-    /// Random seed [default: random, and printed]
-    #[arg(long, value_name = "NUMBER")]
-    seed: Option<u64>,
-
-    /// Run only this round of the seed
-    #[arg(long, value_name = "N", requires = "seed")]
-    round: Option<u64>,
-
-    /// Folder of the local cluster
-    #[arg(long, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER", default_value = "skep-cluster")]
-    dir: PathBuf,
-
-    /// Folder for experiments, journals and logs of the rounds
-    #[arg(long, value_name = "FOLDER", default_value = "skep-soak")]
-    report: PathBuf,
+    #[command(flatten)]
+    settings: Settings,
 }
 
 impl SoakArgs {
     pub(super) fn run(self, format: Format) -> Result<(), Failure> {
-        let settings = Settings {
-            time: Duration::from_secs(self.minutes * 60),
-            seed: self.seed,
-            round: self.round,
-            cluster: self.dir,
-            report: self.report,
-        };
-        let outcome = settings.run()?;
+        let outcome = self.settings.run()?;
         format.done(&outcome.summary(), &outcome.json())?;
         outcome.verdict()
     }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use clap::{Args, ValueEnum};
+use clap::Args;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
@@ -31,23 +31,14 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Timeout of a management request: a node may forward it to the coordinator.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// What can be added.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum Kind {
-    /// Has no replicas until the cluster is scaled
-    Broker,
-    /// Discovers the brokers automatically
-    Gateway,
-}
-
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  skep cluster add && skep cluster scale --brokers 4\n  skep cluster add gateway"
 )]
 pub(crate) struct AddArgs {
     /// Kind of node
-    #[arg(value_enum, default_value_t = Kind::Broker)]
-    kind: Kind,
+    #[arg(value_enum, default_value_t = NodeKind::Broker)]
+    kind: NodeKind,
 
     #[command(flatten)]
     folder: FolderArgs,
@@ -56,10 +47,7 @@ pub(crate) struct AddArgs {
 impl AddArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let mut admin = Admin::open(&self.folder.dir)?;
-        let kind = match self.kind {
-            Kind::Broker => NodeKind::Broker,
-            Kind::Gateway => NodeKind::Gateway,
-        };
+        let kind = self.kind;
         if kind == NodeKind::Broker && admin.state.nodes.len() == 1 {
             return Err(Failure::guided(
                 5,

@@ -14,6 +14,9 @@ use skep_terminal::connection::{ConnectionArgs, FolderArgs};
 use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
 
+use crate::cluster::admin;
+use crate::cluster::routes::guard;
+
 /// The subcommands for a local cluster, which the binary flattens into `skep cluster`.
 #[derive(Debug, Subcommand)]
 #[allow(private_interfaces, reason = "only clap builds the variants, and only `run` reads them")]
@@ -50,8 +53,8 @@ pub enum LocalClusterCommand {
     #[command(hide = true)]
     Wire(net::WireArgs),
     /// Clear network faults when they expire; started with a fault
-    #[command(hide = true)]
-    Guard(net::GuardArgs),
+    #[command(hide = true, after_help = "Example:\n  skep cluster guard --dir skep-cluster")]
+    Guard(FolderArgs),
     /// Attempt one connection and print the outcome; used to verify faults
     #[command(hide = true)]
     Probe(net::ProbeArgs),
@@ -74,7 +77,7 @@ impl LocalClusterCommand {
             Self::Remove(args) => args.run(format),
             Self::Net(command) => command.run(format),
             Self::Wire(args) => args.run(),
-            Self::Guard(args) => args.run(),
+            Self::Guard(folder) => guard::run(&admin::full_path(&folder.dir)?),
             Self::Probe(args) => args.run(),
         }
     }

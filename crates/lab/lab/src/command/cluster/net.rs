@@ -13,7 +13,7 @@ use skep_terminal::print::print_line;
 use super::FolderArgs;
 use crate::cluster::admin::{self, Admin};
 use crate::cluster::faults;
-use crate::cluster::routes::{self, Fault, FaultKind, guard, probe};
+use crate::cluster::routes::{self, Fault, FaultKind, probe};
 use crate::cluster::wire::{self, WireSettings};
 
 /// What can be done to the network.
@@ -204,35 +204,12 @@ pub(crate) struct WireArgs {
     #[arg(long, value_name = "NAME")]
     device: String,
 
-    /// Added latency
-    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
-    delay: Duration,
-
-    /// Packet loss, 0 to 1
-    #[arg(long, value_name = "SHARE", default_value_t = 0.0)]
-    loss: f64,
-
-    /// Random seed of the packet loss
-    #[arg(long, value_name = "NUMBER", default_value_t = 1)]
-    seed: u64,
+    #[command(flatten)]
+    settings: WireSettings,
 
     /// Exit after this time
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     ttl: Option<Duration>,
-}
-
-/// The guard of a cluster's faults.
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep cluster guard --dir skep-cluster")]
-pub(crate) struct GuardArgs {
-    #[command(flatten)]
-    folder: FolderArgs,
-}
-
-impl GuardArgs {
-    pub(crate) fn run(self) -> Result<(), Failure> {
-        guard::run(&admin::full_path(&self.folder.dir)?)
-    }
 }
 
 /// One packet, and what becomes of it.
@@ -256,7 +233,6 @@ impl ProbeArgs {
 
 impl WireArgs {
     pub(crate) fn run(self) -> Result<(), Failure> {
-        let settings = WireSettings { delay: self.delay, loss: self.loss, seed: self.seed };
-        wire::run(&self.from, &self.to, &self.device, settings, self.ttl)
+        wire::run(&self.from, &self.to, &self.device, self.settings, self.ttl)
     }
 }
