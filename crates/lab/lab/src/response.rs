@@ -17,3 +17,11 @@ pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, Failure> {
 fn unexpected(error: impl std::fmt::Display) -> Failure {
     Failure::Answer(format!("unexpected response: {error}"))
 }
+
+/// Rewrites the message of an error response, and keeps its exit code and advice.
+pub(crate) fn reworded(mut failure: Failure, reword: impl FnOnce(&str) -> String) -> Failure {
+    if let Failure::Guided { message, .. } = &mut failure {
+        *message = reword(message);
+    }
+    failure
+}

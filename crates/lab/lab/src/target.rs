@@ -25,7 +25,7 @@ use crate::cluster::health;
 use crate::cluster::layout::NodeKind;
 use crate::cluster::state::{ClusterState, NodeState};
 use crate::kubernetes::Release;
-use crate::response::{parse, typed};
+use crate::response::{parse, reworded, typed};
 use crate::runner::Environment;
 
 /// Request timeout: a node may have to query the coordinator first.
@@ -219,7 +219,7 @@ impl Target {
     }
 
     /// The management ports of all running nodes, gateways first.
-    fn all(&self) -> Result<Vec<Server>, Failure> {
+    pub(crate) fn all(&self) -> Result<Vec<Server>, Failure> {
         self.ports(&[NodeKind::Gateway, NodeKind::Broker])
     }
 
@@ -248,11 +248,6 @@ impl Target {
             }
         }
         Ok(ports)
-    }
-
-    /// Queries every node; those that do not respond are left out.
-    pub(crate) fn get_each<T: DeserializeOwned>(&self, path: &str) -> Result<Vec<T>, Failure> {
-        get_each(&self.all()?, path)
     }
 
     /// The typed response to a GET.
@@ -327,12 +322,8 @@ pub(crate) fn states_of(node: &Server) -> Result<Option<Vec<(u32, ReplicaState)>
 /// Parses a node's response, or returns its error with the HTTP status.
 fn read(status: u16, text: &str) -> Result<Value, Failure> {
     access::check(status, text)?;
-    http::read_answer(status, text, |_| "Nothing was changed.").map_err(|refusal| match refusal {
-        Failure::Guided { code, message, advice } => {
-            Failure::Guided { code, message: format!("{message} (HTTP {status})"), advice }
-        }
-        other => other,
-    })
+    http::read_answer(status, text, |_| "Nothing was changed.")
+        .map_err(|refusal| reworded(refusal, |message| format!("{message} (HTTP {status})")))
 }
 
 /// Searches the history through a gateway.

@@ -1,7 +1,9 @@
 //! Health, topology and readiness, as the nodes report them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddrV4;
 
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use skep_rest_model::cluster;
 use skep_rest_model::management::cluster::Cluster;
@@ -53,7 +55,7 @@ pub fn unready(node: &Node) -> Option<String> {
 pub struct Topology {
     /// The number of active partitions and their replication factor.
     partitions: u64,
-    replication_factor: u64,
+    pub(crate) replication_factor: u64,
     /// Broker id and partition, with role and health.
     roles: BTreeMap<(u64, u64), (String, String)>,
 }
@@ -90,11 +92,6 @@ impl Topology {
     pub fn partitions(&self) -> u64 {
         let held = self.roles.keys().map(|(_, partition)| *partition);
         held.max().unwrap_or(0).max(self.partitions)
-    }
-
-    /// The number of replicas per partition.
-    pub fn replication_factor(&self) -> u64 {
-        self.replication_factor
     }
 
     /// The partitions that have a healthy leader.
@@ -186,13 +183,9 @@ impl Readiness {
 
 /// Whether a broker reports a cluster change in progress.
 fn is_changing(cluster: &ClusterState) -> bool {
-    let brokers = cluster.of_kind(NodeKind::Broker);
-    let answer = brokers.into_iter().find_map(|node| {
-        match http::get(node.addresses.management, "/actuator/cluster") {
-            Some((200, body)) => parse::<Cluster>(&body).ok(),
-            _ => None,
-        }
-    });
+    let mut brokers = cluster.of_kind(NodeKind::Broker);
+    let answer =
+        brokers.find_map(|it| get::<Cluster>(it.addresses.management, "/actuator/cluster"));
     answer.is_some_and(|view| view.pending_change.is_some())
 }
 
@@ -200,6 +193,12 @@ fn is_changing(cluster: &ClusterState) -> bool {
 pub fn any_topology(cluster: &ClusterState) -> Option<Topology> {
     let brokers = cluster.of_kind(NodeKind::Broker);
     cluster.entrances().into_iter().chain(brokers).find_map(Topology::of)
+}
+
+/// The parsed body of a local node's 200 response to a GET.
+pub(crate) fn get<T: DeserializeOwned>(address: SocketAddrV4, path: &str) -> Option<T> {
+    let Some((200, body)) = http::get(address, path) else { return None };
+    parse(&body).ok()
 }
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ use super::context::{Context, POLL_INTERVAL};
 use crate::cluster::launch;
 use crate::cluster::state::Process;
 use crate::retry::{Attempt, retry};
+use crate::target::get_each;
 
 /// Duration of a job, the same as in zbchaos.
 const WORK: Duration = Duration::from_millis(50);
@@ -106,7 +107,7 @@ fn launch_one(context: &Context, polling_delay_ms: u64) -> Result<Process, Failu
 async fn wait_for_streams(context: &Context, wanted: u32) -> Result<(), Failure> {
     let job_type = context.run.name(JOB_TYPE);
     retry(EFFECT_MAX, POLL_INTERVAL, async || {
-        let nodes: Vec<JobStreams> = context.target.get_each("/actuator/jobstreams")?;
+        let nodes: Vec<JobStreams> = get_each(&context.target.all()?, "/actuator/jobstreams")?;
         let open =
             nodes.iter().flat_map(|it| &it.client).filter(|it| it.job_type == job_type).count();
         if open >= wanted as usize {

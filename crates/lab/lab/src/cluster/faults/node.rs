@@ -15,7 +15,7 @@ use super::{Backend, ClusterFault};
 use crate::cluster::admin::LOOK_PAUSE;
 use crate::cluster::routes::wait_until;
 use crate::cluster::state::Process;
-use crate::response::typed;
+use crate::response::{reworded, typed};
 
 /// Request timeout: a node responds from memory.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -117,12 +117,7 @@ fn request(port: &NodePort, what: (&str, &str), body: Option<&str>) -> Result<Va
         let (name, address) = (&port.name, &port.address);
         return Err(Failure::Unreachable(format!("{name} does not respond on {address}")));
     };
-    let named = |failure| match failure {
-        Failure::Guided { code, message, advice } => {
-            Failure::Guided { code, message: format!("{}: {message}", port.name), advice }
-        }
-        other => other,
-    };
+    let named = |failure| reworded(failure, |message| format!("{}: {message}", port.name));
     read_answer(status, &text, advice).map_err(named)
 }
 

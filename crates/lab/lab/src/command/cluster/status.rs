@@ -62,7 +62,7 @@ impl StatusArgs {
 /// The partition count and replication factor: from the topology, or else those of the first start.
 fn shape(state: &ClusterState, topology: Option<&Topology>) -> (u64, u64) {
     match topology {
-        Some(topology) => (topology.partitions(), topology.replication_factor()),
+        Some(topology) => (topology.partitions(), topology.replication_factor),
         None => (state.partitions.into(), state.replication_factor.into()),
     }
 }

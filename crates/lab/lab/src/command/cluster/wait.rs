@@ -102,7 +102,7 @@ fn may_lack_quorum(cluster: &ClusterState, absent: &[Node], restarted: Restarted
     if brokers == 0 {
         return false;
     }
-    let current = health::any_topology(cluster).map(|topology| topology.replication_factor());
+    let current = health::any_topology(cluster).map(|topology| topology.replication_factor);
     let replicas = current.filter(|it| *it > 0).unwrap_or(cluster.replication_factor.into());
     2 * (brokers + u64::from(restarted.is_wiped)) >= replicas
 }

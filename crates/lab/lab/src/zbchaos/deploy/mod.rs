@@ -67,6 +67,11 @@ pub(super) struct WorkerArgs {
 }
 
 impl DeployCommand {
+    /// The deployment of the built-in process.
+    pub(super) fn one_task() -> Self {
+        Self::Process(ProcessArgs { path: String::new() })
+    }
+
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::Process(args) => args.run(context).await,
@@ -136,11 +141,4 @@ async fn deploy(
 /// Whether a retry may succeed after this error.
 pub(super) fn is_transient(kind: ErrorKind) -> bool {
     matches!(kind, ErrorKind::Unavailable | ErrorKind::Exhausted)
-}
-
-impl DeployCommand {
-    /// The deployment of the built-in process.
-    pub(super) fn one_task() -> Self {
-        Self::Process(ProcessArgs { path: String::new() })
-    }
 }

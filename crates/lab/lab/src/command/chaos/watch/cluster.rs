@@ -4,14 +4,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use skep_rest_model::management::Replica;
-use skep_terminal::http;
 
 use crate::cluster::faults::{ClusterFault, Faults};
 use crate::cluster::health;
 use crate::cluster::layout::NodeKind;
 use crate::cluster::state::{ClusterState, NodeState};
 use crate::cluster::{admin, state};
-use crate::response::parse;
 
 /// A snapshot of the cluster.
 #[derive(Debug, Default)]
@@ -45,10 +43,9 @@ impl ClusterView {
     }
 
     fn add_records(&mut self, node: &state::Node) {
-        let Some((200, text)) = http::get(node.addresses.management, "/actuator/partitions") else {
-            return;
-        };
-        for (partition, replica) in parse::<BTreeMap<String, Replica>>(&text).unwrap_or_default() {
+        let replicas: BTreeMap<String, Replica> =
+            health::get(node.addresses.management, "/actuator/partitions").unwrap_or_default();
+        for (partition, replica) in replicas {
             let position = u64::try_from(replica.processed_position).ok();
             if let (Ok(partition), Some(position)) = (partition.parse(), position) {
                 let furthest = self.records.entry(partition).or_default();
