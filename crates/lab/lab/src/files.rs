@@ -1,7 +1,8 @@
 //! File operations whose errors name the file.
 
 use std::fs::{self, File};
-use std::path::Path;
+use std::io;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use serde::de::DeserializeOwned;
@@ -35,4 +36,26 @@ pub(crate) fn log_to(command: &mut Command, log: &Path, append: bool) -> Result<
     let file = file.map_err(failed)?;
     command.stdin(Stdio::null()).stderr(file.try_clone().map_err(failed)?).stdout(file);
     Ok(())
+}
+
+/// The result of a file operation, or `None` if the file does not exist. `verb` names the operation in an error.
+pub(crate) fn if_found<T>(
+    result: io::Result<T>,
+    verb: &str,
+    path: &Path,
+) -> Result<Option<T>, Failure> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        result => result.map(Some).map_err(|error| Failure::file(verb, path, error)),
+    }
+}
+
+pub(crate) fn absolute(path: &Path) -> Result<PathBuf, Failure> {
+    std::path::absolute(path).map_err(|error| Failure::file("find", path, error))
+}
+
+/// Removes a file, or a folder with its contents.
+pub(crate) fn remove_entry(entry: &fs::DirEntry) -> io::Result<()> {
+    let path = entry.path();
+    if entry.file_type()?.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }
 }

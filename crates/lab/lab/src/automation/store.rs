@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use skep_env::process::{ProcessState, Signal};
+use skep_env::process::Signal;
 use skep_terminal::failure::Failure;
 
 use crate::cluster::state::Process;
@@ -69,9 +69,7 @@ impl StepStore {
         }
         match files::read_json::<Process>(&self.process_file(job)) {
             None => StepState::New,
-            Some(process) if process.identity().state() == ProcessState::Ended => {
-                StepState::Unknown
-            }
+            Some(process) if process.has_ended() => StepState::Unknown,
             Some(_) => StepState::Running,
         }
     }

@@ -4,7 +4,7 @@ use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use skep_env::process::{ProcessState, Signal};
+use skep_env::process::Signal;
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
 
@@ -13,7 +13,7 @@ use super::layout::{NodeKind, free_ports};
 use super::routes::{WIRE_LOG, end_wires, guard, wait_until};
 use super::state::{ClusterState, Node, NodeState, Phase};
 use super::{launch, network, routes};
-use crate::lock_file;
+use crate::{files, lock_file};
 
 /// The lock file that serializes the commands on a cluster.
 const LOCK: &str = "cluster.lock";
@@ -48,7 +48,7 @@ pub struct Admin {
 
 /// The absolute, canonical path, which child processes need.
 pub fn full_path(folder: &Path) -> Result<PathBuf, Failure> {
-    let path = std::path::absolute(folder).map_err(|error| Failure::file("find", folder, error))?;
+    let path = files::absolute(folder)?;
     // The same folder by another name has the same processes and the same network.
     Ok(path.canonicalize().unwrap_or(path))
 }
@@ -102,12 +102,7 @@ pub fn destroy(folder: &Path, grace: Duration) -> Result<(), Failure> {
         admin.stop_everything(grace)?;
         admin.delete_everything()?;
     }
-    match fs::remove_dir_all(folder) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(Failure::file("remove", folder, error))
-        }
-        _ => Ok(()),
-    }
+    files::if_found(fs::remove_dir_all(folder), "remove", folder).map(drop)
 }
 
 impl Admin {
@@ -206,7 +201,7 @@ impl Admin {
         let was_there = self.signal(name, Signal::Kill)?;
         let process = self.state.node(name)?.process;
         wait_until(&format!("{name} does not exit after SIGKILL"), || {
-            Ok(process.is_none_or(|process| process.identity().state() == ProcessState::Ended))
+            Ok(process.is_none_or(|process| process.has_ended()))
         })?;
         Ok(was_there)
     }
@@ -221,16 +216,11 @@ impl Admin {
         Ok(running.into_iter())
     }
 
-    /// Names of the nodes of a kind.
-    pub fn names(&self, kind: NodeKind) -> Vec<String> {
-        self.state.of_kind(kind).map(|node| node.name.clone()).collect()
-    }
-
     /// Stops every process and removes the network. Gateways stop first, so that no client sees the brokers leave.
     /// Returns the nodes that had to be killed.
     pub fn stop_everything(&mut self, grace: Duration) -> Result<Vec<String>, Failure> {
-        let mut killed = self.stop_nodes(&self.names(NodeKind::Gateway), grace)?;
-        killed.extend(self.stop_nodes(&self.names(NodeKind::Broker), grace)?);
+        let mut killed = self.stop_nodes(&self.state.names(NodeKind::Gateway), grace)?;
+        killed.extend(self.stop_nodes(&self.state.names(NodeKind::Broker), grace)?);
         guard::end(&mut self.state)?;
         launch::helpers(&self.folder).into_iter().try_for_each(routes::end_process)?;
         if let Some(place) = &self.state.network {
@@ -283,8 +273,9 @@ impl Admin {
     pub fn remove_node(&mut self, name: &str, grace: Duration) -> Result<(), Failure> {
         self.stop_nodes(&[name.to_owned()], grace)?;
         let node = self.state.node(name)?.clone();
-        for (from, to) in self.state.faults_of(name) {
-            routes::undo(&self.folder, &mut self.state, &from, &to)?;
+        let faults = self.state.faults.clone();
+        for fault in faults.iter().filter(|it| it.from == name || it.to == name) {
+            routes::undo(&self.folder, &mut self.state, &fault.from, &fault.to)?;
         }
         if let Some(place) = &self.state.network {
             network::remove_node(place, node.seat())?;
@@ -307,12 +298,11 @@ impl Admin {
         for node in &self.state.nodes {
             delete_files(node)?;
         }
-        let _ = fs::remove_file(self.folder.join(WIRE_LOG));
         let _ = fs::remove_dir_all(self.folder.join(EVIDENCE));
-        for extra in [MEMORY, MEMORY_LOCK, CHAOS_LOCK, "workers.log", "stress.log"] {
+        let logs = [WIRE_LOG, guard::GUARD_LOG, "workers.log", "stress.log"];
+        for extra in [MEMORY, MEMORY_LOCK, CHAOS_LOCK].into_iter().chain(logs) {
             let _ = fs::remove_file(self.folder.join(extra));
         }
-        let _ = fs::remove_file(self.folder.join(guard::GUARD_LOG));
         token::remove(&self.folder);
         ClusterState::remove(&self.folder)?;
         let _ = fs::remove_file(self.folder.join(LOCK));
@@ -336,17 +326,8 @@ fn delete_files(node: &Node) -> Result<(), Failure> {
 /// Deletes what is in a folder; one that is not there is empty.
 fn empty(folder: &Path) -> Result<(), Failure> {
     let failed = |error| Failure::file("delete", folder, error);
-    let entries = match fs::read_dir(folder) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-        entries => entries.map_err(failed)?,
-    };
-    for entry in entries {
-        let entry = entry.map_err(failed)?;
-        if entry.file_type().map_err(failed)?.is_dir() {
-            fs::remove_dir_all(entry.path()).map_err(failed)?;
-        } else {
-            fs::remove_file(entry.path()).map_err(failed)?;
-        }
+    for entry in files::if_found(fs::read_dir(folder), "delete", folder)?.into_iter().flatten() {
+        entry.and_then(|entry| files::remove_entry(&entry)).map_err(failed)?;
     }
     Ok(())
 }

@@ -57,20 +57,13 @@ pub(super) fn arguments(cluster: &ClusterState, node: &Node) -> Vec<String> {
         add("--chaos", "true".to_owned());
         add("--chaos-token-file", token.display().to_string());
     }
-    let command = match node.kind {
-        NodeKind::Broker => "serve",
-        NodeKind::Gateway => "gateway",
-    };
-    arguments.insert(0, command.to_owned());
-    if joins && node.kind == NodeKind::Broker {
-        arguments.push("--join".to_owned());
-    }
-    if let (NodeKind::Broker, Some(folder)) = (node.kind, &cluster.evidence) {
-        arguments.push(format!("--evidence={}", folder.display()));
-    }
     if node.kind == NodeKind::Broker {
+        arguments.insert(0, "serve".to_owned());
+        arguments.extend(joins.then(|| "--join".to_owned()));
+        arguments.extend(cluster.evidence.iter().map(|it| format!("--evidence={}", it.display())));
         arguments.extend(cluster.broker_options.iter().cloned());
     } else {
+        arguments.insert(0, "gateway".to_owned());
         arguments.extend(access_options(&cluster.broker_options));
     }
     arguments
@@ -225,6 +218,15 @@ fn words(line: &[u8]) -> Vec<&[u8]> {
 fn is_skep(program: &[u8]) -> bool {
     let path = Path::new(OsStr::from_bytes(program));
     path.file_name().is_some_and(|name| name.as_bytes().starts_with(b"skep"))
+}
+
+/// Fails with the log of a detached process if it has exited.
+pub(crate) fn check_alive(process: Process, name: &str, log_file: &Path) -> Result<(), Failure> {
+    if process.has_ended() {
+        let log = fs::read_to_string(log_file).unwrap_or_default();
+        return Err(Failure::Local(format!("{name} exited: {}", log.trim())));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use skep_env::process::{ProcessState, Signal};
+use skep_env::process::Signal;
 use skep_terminal::failure::Failure;
 
 use super::faults::millis;
@@ -199,13 +199,11 @@ pub(super) fn end_wires(network: &NetworkPlace) -> Result<(), Failure> {
 
 /// Ends an auxiliary process of the cluster.
 pub(super) fn end_process(process: Process) -> Result<(), Failure> {
-    let identity = process.identity();
-    identity
+    process
+        .identity()
         .signal(Signal::Kill)
         .map_err(|error| Failure::Local(format!("cannot kill process {}: {error}", process.pid)))?;
-    wait_until(&format!("process {} does not exit", process.pid), || {
-        Ok(identity.state() == ProcessState::Ended)
-    })
+    wait_until(&format!("process {} does not exit", process.pid), || Ok(process.has_ended()))
 }
 
 /// The TUN device of the relay from one node to another; at most 15 characters.

@@ -5,7 +5,7 @@
 //! found by its command line.
 
 use std::fs;
-use std::io::{ErrorKind, Write};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -17,6 +17,7 @@ use skep_terminal::failure::Failure;
 use super::layout::{Addresses, NetworkPlace, NodeKind, Seat};
 use super::plan::PlanName;
 use super::routes::Fault;
+use crate::files;
 
 /// Version of the file. Fields are only added; another version is refused.
 pub const VERSION: u32 = 1;
@@ -124,6 +125,11 @@ impl Process {
     pub fn identity(self) -> ProcessIdentity {
         ProcessIdentity { id: self.pid, start_ticks: self.start_ticks }
     }
+
+    /// Whether the process has exited.
+    pub fn has_ended(self) -> bool {
+        self.identity().state() == ProcessState::Ended
+    }
 }
 
 impl From<ProcessIdentity> for Process {
@@ -206,11 +212,8 @@ impl ClusterState {
     /// Loads a folder's cluster; `None` if it has none.
     pub fn load(folder: &Path) -> Result<Option<Self>, Failure> {
         let path = folder.join(FILE);
-        let text = match fs::read_to_string(&path) {
-            Ok(text) => text,
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(Failure::file("read", &path, error)),
-        };
+        let text = files::if_found(fs::read_to_string(&path), "read", &path)?;
+        let Some(text) = text else { return Ok(None) };
         let mut state = Self::parse(&text).map_err(|error| {
             Failure::guided(
                 2,
@@ -252,12 +255,7 @@ impl ClusterState {
     /// Removes the file, and with it the cluster.
     pub fn remove(folder: &Path) -> Result<(), Failure> {
         let path = folder.join(FILE);
-        match fs::remove_file(&path) {
-            Err(error) if error.kind() != ErrorKind::NotFound => {
-                Err(Failure::file("delete", &path, error))
-            }
-            _ => Ok(()),
-        }
+        files::if_found(fs::remove_file(&path), "delete", &path).map(drop)
     }
 
     /// The node with this name.
@@ -288,12 +286,6 @@ impl ClusterState {
     /// The names of the nodes of a kind.
     pub fn names(&self, kind: NodeKind) -> Vec<String> {
         self.of_kind(kind).map(|node| node.name.clone()).collect()
-    }
-
-    /// The network faults that involve a node.
-    pub fn faults_of(&self, name: &str) -> Vec<(String, String)> {
-        let its = self.faults.iter().filter(|fault| fault.from == name || fault.to == name);
-        its.map(|fault| (fault.from.clone(), fault.to.clone())).collect()
     }
 
     /// The next free slot of a kind.

@@ -14,6 +14,7 @@ use skep_terminal::table::rows_as_table;
 use super::release::ReleaseArgs;
 use crate::cluster::launch;
 use crate::cluster::plan::PlanName;
+use crate::files;
 use crate::target::Endpoints;
 use crate::testbench::{self, Run, Settings, running, runs};
 
@@ -191,13 +192,10 @@ impl StartArgs {
                 .map_err(|error| Failure::file("find", &image, error))?;
         }
         if !self.cluster.is_empty() {
-            let token_file = self.cluster_token_file.map(|file| {
-                std::path::absolute(&file).map_err(|error| Failure::file("find", &file, error))
-            });
             settings.existing = Some(Endpoints {
                 addresses: self.cluster,
                 management: self.cluster_management,
-                token_file: token_file.transpose()?,
+                token_file: self.cluster_token_file.as_deref().map(files::absolute).transpose()?,
             });
         }
         settings.release = self.release.find(connection)?;

@@ -32,6 +32,7 @@ use tokio::runtime::Runtime;
 use crate::cluster::faults::remote::Remote;
 use crate::cluster::faults::token;
 use crate::cluster::layout::NodeKind;
+use crate::files::absolute;
 use api::Api;
 pub(crate) use api::is_denied;
 use limits::{LISTEN_TIMEOUT, POD_LIST_AGE_MAX, POLL_INTERVAL};
@@ -376,11 +377,6 @@ fn choose(api: &Api, pods: &[Pod], named: Option<&str>) -> Result<String, Failur
             "Nothing was changed. Name one with --release.",
         )),
     }
-}
-
-/// The steps of an experiment may have another working directory.
-fn absolute(path: &Path) -> Result<PathBuf, Failure> {
-    std::path::absolute(path).map_err(|error| Failure::file("find", path, error))
 }
 
 /// A runtime of its own keeps the tunnels working while their caller blocks on a request through them.

@@ -147,7 +147,7 @@ async fn restore(context: &Context, id: u64) -> Result<(), Failure> {
     // The witness's outstanding work would be lost.
     let _quiet = Quiet::of_environment()?;
     let mut admin = context.target.admin()?;
-    let brokers = admin.names(NodeKind::Broker);
+    let brokers = admin.state.names(NodeKind::Broker);
     // Nothing is deleted unless the backup can be restored.
     run(restore_command(&admin.state, &folder, id).arg("--check"))?;
     admin.stop_nodes(&brokers, GRACE)?;

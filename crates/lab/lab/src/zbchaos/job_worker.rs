@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use skep_client::{Delivery, JobOutcome, Worker};
-use skep_env::process::{ProcessState, Signal};
+use skep_env::process::Signal;
 use skep_rest_model::management::JobStreams;
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
@@ -164,7 +164,7 @@ async fn end(workers: &[Process], grace: Duration) -> Result<(), Failure> {
             Failure::Local(format!("cannot send a signal to worker {}: {error}", worker.pid))
         })
     };
-    let is_there = |worker: &&Process| worker.identity().state() != ProcessState::Ended;
+    let is_there = |worker: &&Process| !worker.has_ended();
     let began = Instant::now();
     for worker in workers {
         signal(worker, if grace.is_zero() { Signal::Kill } else { Signal::Terminate })?;

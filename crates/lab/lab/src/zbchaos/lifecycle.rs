@@ -118,7 +118,7 @@ impl BrokerArgs {
             return replace_pods(context, release, how, &pods, how.word(self.all));
         }
         let names = if self.all {
-            context.target.admin()?.names(NodeKind::Broker)
+            context.target.admin()?.state.names(NodeKind::Broker)
         } else {
             vec![self.broker.node(context).await?]
         };
@@ -136,11 +136,8 @@ fn gateways(context: &Context, how: Stop, all: bool) -> Result<(), Failure> {
         }
         return replace_pods(context, release, how, &pods, word);
     }
-    let mut names = context.target.admin()?.names(NodeKind::Gateway);
-    if names.is_empty() {
-        // Without standalone gateways, the brokers' embedded ones are meant.
-        names = context.target.admin()?.names(NodeKind::Broker);
-    }
+    let (_, cluster) = context.target.admin()?.release();
+    let mut names: Vec<_> = cluster.entrances().iter().map(|node| node.name.clone()).collect();
     if !all {
         names.truncate(1);
     }
@@ -165,7 +162,7 @@ fn replace_pods(
 
 /// Restarts the brokers one at a time, so that the cluster stays available.
 pub(super) async fn rolling_restart(context: &Context) -> Result<(), Failure> {
-    let brokers = context.target.admin()?.names(NodeKind::Broker);
+    let brokers = context.target.admin()?.state.names(NodeKind::Broker);
     for name in brokers {
         let mut admin = context.target.admin()?;
         admin.stop_nodes(std::slice::from_ref(&name), GRACE)?;

@@ -48,7 +48,7 @@ pub(super) async fn failback(context: &Context) -> Result<(), Failure> {
         admin.delete_data(&name)?;
         admin.state.node_mut(&name)?.rejoins = true;
     }
-    let names = admin.names(NodeKind::Broker);
+    let names = admin.state.names(NodeKind::Broker);
     names.iter().try_for_each(|name| admin.start_node(name).map(drop))?;
     let (_, state) = admin.release();
     if !removed.is_empty() {

@@ -12,6 +12,7 @@ use super::select::broker_name;
 use super::verify::readiness;
 use crate::cluster::health::{Health, health};
 use crate::cluster::layout::NodeKind;
+use crate::files;
 
 /// The copy is inside the data folder, so that it is deleted with the cluster.
 const SNAPSHOT: &str = "chaos-snapshot";
@@ -98,13 +99,7 @@ fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 fn put_back(folder: &Path) -> io::Result<()> {
-    for entry in entries(folder)? {
-        if entry.file_type()?.is_dir() {
-            fs::remove_dir_all(entry.path())?;
-        } else {
-            fs::remove_file(entry.path())?;
-        }
-    }
+    entries(folder)?.iter().try_for_each(files::remove_entry)?;
     let snapshot = folder.join(SNAPSHOT);
     for entry in entries(&snapshot)? {
         fs::rename(entry.path(), folder.join(entry.file_name()))?;

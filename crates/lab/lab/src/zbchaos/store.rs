@@ -11,8 +11,8 @@ use skep_terminal::failure::Failure;
 use super::run::Run;
 use crate::cluster::admin::MEMORY;
 use crate::cluster::state::Process;
-use crate::lock_file;
 use crate::target::Target;
+use crate::{files, lock_file};
 
 /// Runs kept; the oldest are evicted.
 const RUNS_MAX: usize = 200;
@@ -29,12 +29,9 @@ struct File {
 
 impl File {
     fn read(path: &Path) -> Result<Self, Failure> {
-        match std::fs::read_to_string(path) {
-            Ok(text) => serde_json::from_str(&text)
-                .map_err(|error| Failure::file("understand", path, error)),
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Self::default()),
-            Err(error) => Err(Failure::file("read", path, error)),
-        }
+        let text = files::if_found(std::fs::read_to_string(path), "read", path)?;
+        let Some(text) = text else { return Ok(Self::default()) };
+        serde_json::from_str(&text).map_err(|error| Failure::file("understand", path, error))
     }
 }
 

@@ -3,13 +3,11 @@
 use std::time::Duration;
 
 use clap::{ArgAction, Args, Subcommand};
-use skep_env::process::ProcessState;
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
 use super::select::BrokerChoice;
 use crate::cluster::launch;
-use crate::cluster::layout::NodeKind;
 use crate::cluster::routes::wait_until;
 
 /// Longest stress, seconds.
@@ -92,9 +90,8 @@ impl StressCommand {
             Self::Broker(args) => (args.broker.node(context).await?, args.kind, args.timeout),
             Self::Gateway(args) => {
                 let cluster = context.target.cluster()?;
-                let gateway = cluster.of_kind(NodeKind::Gateway).next();
-                let node = gateway.or_else(|| cluster.of_kind(NodeKind::Broker).next());
-                (node.map_or_else(String::new, |node| node.name.clone()), args.kind, 30)
+                let node = cluster.entrances().first().map(|node| node.name.clone());
+                (node.unwrap_or_default(), args.kind, 30)
             }
         };
         put(context, &node, &kind, seconds)
@@ -130,10 +127,7 @@ fn put(context: &Context, node: &str, kind: &KindArgs, seconds: u64) -> Result<(
     let process = launch::detached(command, &log_file)?;
     let threads = cpu + (memory + io) as usize;
     wait_until("the stress process does not start", || {
-        if process.identity().state() == ProcessState::Ended {
-            let text = std::fs::read_to_string(&log_file).unwrap_or_default();
-            return Err(Failure::Local(format!("the stress process exited: {}", text.trim())));
-        }
+        launch::check_alive(process, "the stress process", &log_file)?;
         let tasks = std::fs::read_dir(format!("/proc/{}/task", process.pid));
         Ok(tasks.is_ok_and(|tasks| tasks.count() > threads))
     })?;

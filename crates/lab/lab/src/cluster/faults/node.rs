@@ -80,8 +80,7 @@ pub fn list_when_up(port: &NodePort) -> Result<Vec<ClusterFault>, Failure> {
             Err(Failure::Unreachable(_)) if began.elapsed() < START_MAX => {}
             answer => return answer,
         }
-        let state = port.process.map(|process| process.identity().state());
-        if state == Some(ProcessState::Ended) {
+        if port.process.is_some_and(Process::has_ended) {
             return Ok(Vec::new());
         }
         std::thread::sleep(LOOK_PAUSE);

@@ -8,7 +8,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use skep_env::process::{ProcessIdentity, ProcessState};
+use skep_env::process::ProcessIdentity;
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 
@@ -46,7 +46,7 @@ pub(super) fn start(folder: &Path, cluster: &mut ClusterState) -> Result<(), Fai
 }
 
 fn is_running(cluster: &ClusterState) -> bool {
-    cluster.guard.is_some_and(|guard| guard.identity().state() != ProcessState::Ended)
+    cluster.guard.is_some_and(|guard| !guard.has_ended())
 }
 
 /// Stops the guard, once all faults are gone.

@@ -4,7 +4,6 @@ use std::net::SocketAddrV4;
 use std::path::Path;
 use std::time::Duration;
 
-use skep_env::process::ProcessState;
 use skep_terminal::failure::Failure;
 
 use super::probe::{self, Outcome, Probe};
@@ -80,10 +79,7 @@ impl Pair {
         let command = launch::in_namespace(None, &cluster.binary, &arguments);
         let process = launch::detached(command, &log_file)?;
         let is_up = || {
-            if process.identity().state() == ProcessState::Ended {
-                let text = std::fs::read_to_string(&log_file).unwrap_or_default();
-                return Err(Failure::Local(format!("the delay relay exited: {}", text.trim())));
-            }
+            launch::check_alive(process, "the delay relay", &log_file)?;
             Ok(device_is_up(&self.from_namespace, device)
                 && device_is_up(&self.to_namespace, device))
         };
@@ -155,12 +151,8 @@ impl Pair {
 
     /// Connects from one node's namespace to the other node.
     fn probe(&self, cluster: &ClusterState, limit: Duration) -> Result<Probe, Failure> {
-        let arguments = [
-            "cluster".to_owned(),
-            "probe".to_owned(),
-            self.to.to_string(),
-            format!("--limit={}ms", limit.as_millis()),
-        ];
+        let (to, limit) = (self.to.to_string(), format!("--limit={}ms", limit.as_millis()));
+        let arguments = ["cluster".to_owned(), "probe".to_owned(), to, limit];
         probe::ask(launch::in_namespace(Some(&self.from_namespace), &cluster.binary, &arguments))
     }
 
