@@ -64,6 +64,11 @@ impl Seat {
     pub fn name(self) -> String {
         format!("{}-{}", self.kind.text(), self.id)
     }
+
+    /// The name within the names of network devices, such as `b0`.
+    pub(super) fn short_name(self) -> String {
+        format!("{}{}", &self.kind.text()[..1], self.id)
+    }
 }
 
 /// The nodes of a plan: brokers first, because gateways connect to them.
@@ -155,11 +160,7 @@ impl NetworkPlace {
 
     /// The bridge's end of a node's veth pair; at most 15 characters.
     pub fn veth(&self, seat: Seat) -> String {
-        let letter = match seat.kind {
-            NodeKind::Broker => 'b',
-            NodeKind::Gateway => 'g',
-        };
-        format!("{}-{letter}{}", self.prefix, seat.id)
+        format!("{}-{}", self.prefix, seat.short_name())
     }
 
     /// The host's address.

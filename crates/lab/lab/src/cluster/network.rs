@@ -20,6 +20,9 @@ use super::layout::{NetworkPlace, Seat};
 /// Where `ip` keeps the namespaces.
 const NAMESPACES: &str = "/run/netns";
 
+/// The network devices of the host.
+const LINKS: &str = "/sys/class/net";
+
 /// The bridge, in its namespace.
 const BRIDGE: &str = "bridge";
 
@@ -156,20 +159,12 @@ fn inner(place: &NetworkPlace, seat: Seat) -> String {
 /// Removes all namespaces and devices with this cluster's prefix, if there are any.
 pub(super) fn remove(place: &NetworkPlace) -> Result<(), Failure> {
     let own = format!("{}-", place.prefix);
-    let namespaces: Vec<String> = std::fs::read_dir(NAMESPACES)
-        .into_iter()
-        .flatten()
-        .filter_map(|entry| entry.ok()?.file_name().into_string().ok())
-        .filter(|name| name.starts_with(&own))
-        .collect();
-    let links = own_links(&own);
-    if namespaces.is_empty() && links.is_empty() {
-        return Ok(());
-    }
+    let namespaces = names_in(NAMESPACES, &own);
+    let links = names_in(LINKS, &own);
     for link in links {
         // A device may have disappeared together with its peer.
         let removed = ip(&["link", "del", &link]);
-        if removed.is_err() && own_links(&own).contains(&link) {
+        if removed.is_err() && names_in(LINKS, &own).contains(&link) {
             return removed.map(|_| ());
         }
     }
@@ -180,8 +175,8 @@ pub(super) fn remove(place: &NetworkPlace) -> Result<(), Failure> {
 }
 
 /// Devices of the host with this prefix.
-fn own_links(prefix: &str) -> Vec<String> {
-    let Ok(entries) = std::fs::read_dir("/sys/class/net") else { return Vec::new() };
+fn names_in(folder: &str, prefix: &str) -> Vec<String> {
+    let Ok(entries) = std::fs::read_dir(folder) else { return Vec::new() };
     let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
     names.filter(|name| name.starts_with(prefix)).collect()
 }

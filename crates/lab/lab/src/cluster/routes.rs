@@ -13,15 +13,14 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 use skep_env::process::Signal;
 use skep_terminal::failure::Failure;
 
 use super::faults::millis;
 use super::launch;
-use super::layout::{NetworkPlace, NodeKind};
+use super::layout::NetworkPlace;
 use super::network::{INTERFACE, ip_json};
-use super::state::{ClusterState, Node, Process};
+use super::state::{ClusterState, Process};
 use super::wire::WireSettings;
 use pair::Pair;
 
@@ -101,11 +100,6 @@ impl Fault {
             }
         }
     }
-
-    /// The JSON form.
-    pub fn json(&self) -> Value {
-        serde_json::to_value(self).unwrap_or_else(|_| json!({}))
-    }
 }
 
 /// Injects a fault with a TTL, replacing any fault in this direction. Returns once a probe has confirmed the effect.
@@ -146,8 +140,7 @@ pub fn make(
     let verified = wait_until(&format!("{} (it does not take effect)", fault.text()), is_in_force);
     verified.inspect_err(|_| {
         // Remove a fault that has no effect, and report the original error.
-        let (from, to) = (fault.from.clone(), fault.to.clone());
-        let _ = undo(folder, cluster, &from, &to);
+        let _ = undo(folder, cluster, &fault.from, &fault.to);
     })?;
     Ok(fault)
 }
@@ -208,11 +201,8 @@ pub(super) fn end_process(process: Process) -> Result<(), Failure> {
 
 /// The TUN device of the relay from one node to another; at most 15 characters.
 pub fn wire_device(cluster: &ClusterState, from: &str, to: &str) -> Result<String, Failure> {
-    let code = |node: &Node| {
-        let letter = if node.kind == NodeKind::Broker { 'b' } else { 'g' };
-        format!("{letter}{}", node.id)
-    };
-    Ok(format!("w-{}-{}", code(cluster.node(from)?), code(cluster.node(to)?)))
+    let (from, to) = (cluster.node(from)?.seat(), cluster.node(to)?.seat());
+    Ok(format!("w-{}-{}", from.short_name(), to.short_name()))
 }
 
 /// Polls until the condition holds; `otherwise` describes the failure on timeout.

@@ -41,14 +41,14 @@ pub(super) fn take(folder: &Path, image: &Path, run: &str) -> Result<Build, Stri
 }
 
 /// Removes copies that no cluster uses, except this run's.
-pub(super) fn clean(folder: &Path, run: &str) {
+pub(super) fn clean(folder: &Path) {
     let clusters = fs::read_dir(folder.join("clusters")).into_iter().flatten().flatten();
     let used: Vec<PathBuf> = clusters
         .filter_map(|cluster| Some(ClusterState::load(&cluster.path()).ok()??.binary))
         .collect();
     for build in fs::read_dir(folder.join(BUILDS)).into_iter().flatten().flatten() {
         let is_used = used.iter().any(|binary| binary.starts_with(build.path()));
-        if !is_used && build.file_name() != run {
+        if !is_used {
             // A failed removal only costs space, and is retried after the next run.
             let _ = fs::remove_dir_all(build.path());
         }

@@ -192,5 +192,5 @@ async fn destroy_clusters(context: &Context) {
             note!("{} was not destroyed: {}", entry.path().display(), failure.text());
         }
     }
-    builds::clean(&context.folder, "");
+    builds::clean(&context.folder);
 }

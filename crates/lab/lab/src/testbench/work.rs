@@ -248,7 +248,7 @@ async fn write_report(context: &Context, variables: &Variables) -> Result<Value,
     let result = report::finish(&context.run(run), &results)?;
     // The console shows the process variables.
     let report = report::read(&context.run(run))?;
-    builds::clean(&context.folder, "");
+    builds::clean(&context.folder);
     if let Some(url) = variables.value("webhook").as_str() {
         skep_chaos::post(url, &report).await.map_err(|reason| {
             let url = skep_http::redact(url);

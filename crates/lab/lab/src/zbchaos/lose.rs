@@ -5,9 +5,6 @@
 use std::time::Duration;
 
 use clap::Args;
-use serde::Deserialize;
-use serde::de::IntoDeserializer;
-use serde::de::value::{Error, StrDeserializer};
 use skep_env::fault::{FaultKind, FaultSpec, MessageKind};
 use skep_terminal::duration;
 use skep_terminal::failure::Failure;
@@ -15,7 +12,7 @@ use skep_terminal::failure::Failure;
 use super::context::Context;
 use super::network::different;
 use super::select::{BrokerSelector, Role};
-use crate::cluster::faults::{self, Which};
+use crate::cluster::faults::{self, Which, named};
 
 /// The fault's id, for clearing it.
 const ID: &str = "zbchaos-lose";
@@ -27,7 +24,7 @@ const ID: &str = "zbchaos-lose";
   skep zbchaos lose --end")]
 pub(super) struct LoseArgs {
     /// Message kind: request, acknowledgement, append, vote, snapshot, client, gossip or any
-    #[arg(long, value_name = "KIND", default_value = "acknowledgement", value_parser = message)]
+    #[arg(long, value_name = "KIND", default_value = "acknowledgement", value_parser = named::<MessageKind>)]
     message: MessageKind,
 
     /// Partition whose leader sends the messages
@@ -57,11 +54,6 @@ pub(super) struct LoseArgs {
     /// Clear the fault
     #[arg(long)]
     end: bool,
-}
-
-fn message(text: &str) -> Result<MessageKind, String> {
-    let text: StrDeserializer<'_, Error> = text.into_deserializer();
-    MessageKind::deserialize(text).map_err(|error| error.to_string())
 }
 
 impl LoseArgs {
@@ -100,7 +92,7 @@ mod tests {
 
     #[test]
     fn messages_have_the_names_of_faults() {
-        assert_eq!(message("acknowledgement"), Ok(MessageKind::Acknowledgement));
-        assert!(message("letters").is_err());
+        assert_eq!(named::<MessageKind>("acknowledgement"), Ok(MessageKind::Acknowledgement));
+        assert!(named::<MessageKind>("letters").is_err());
     }
 }

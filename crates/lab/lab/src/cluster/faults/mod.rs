@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use skep_env::fault::{FaultKind, FaultSpec, NODE_ANY, TTL_MS_MAX};
 use skep_terminal::failure::Failure;
@@ -414,4 +415,9 @@ pub fn names(text: &str) -> Vec<String> {
 /// As whole milliseconds.
 pub fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Parses a value by its serialized name.
+pub(crate) fn named<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+    serde_json::from_value(Value::String(text.to_owned())).map_err(|error| error.to_string())
 }

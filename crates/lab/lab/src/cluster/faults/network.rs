@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use serde_json::json;
 use skep_terminal::failure::Failure;
 
 use super::{Backend, ClusterFault, Which};
@@ -61,6 +62,6 @@ fn of(fault: &Fault) -> ClusterFault {
         text: fault.text(),
         remaining_ms: fault.remaining_ms(),
         hits: None,
-        details: fault.json(),
+        details: json!(fault),
     }
 }

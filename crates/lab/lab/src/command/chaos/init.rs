@@ -82,38 +82,33 @@ impl InitArgs {
 
     fn experiment(self) -> Result<Value, Failure> {
         let is_interactive = !self.yes && io::stdin().is_terminal() && io::stderr().is_terminal();
-        let partition = match self.partition {
-            Some(partition) => partition,
-            None => prompt(is_interactive, "Target partition", "1", |text| {
+        let partition =
+            given_or_prompt(self.partition, is_interactive, "Target partition", "1", |text| {
                 text.parse().map_err(|_| "expected a number".to_owned())
-            })?,
-        };
-        let trouble = match self.trouble {
-            Some(trouble) => trouble,
-            None => prompt(
-                is_interactive,
-                "Fault to inject (terminate-leader, restart-leader, disconnect)",
-                "terminate-leader",
-                |text| Fault::from_str(text, true),
-            )?,
-        };
-        let title = match self.title {
-            Some(title) => title,
-            None => prompt(is_interactive, "Title", &default_title(trouble, partition), |text| {
-                Ok(text.to_owned())
-            })?,
-        };
+            })?;
+        let question = "Fault to inject (terminate-leader, restart-leader, disconnect)";
+        let trouble =
+            given_or_prompt(self.trouble, is_interactive, question, "terminate-leader", |text| {
+                Fault::from_str(text, true)
+            })?;
+        let default = default_title(trouble, partition);
+        let title =
+            given_or_prompt(self.title, is_interactive, "Title", &default, |it| Ok(it.to_owned()))?;
         Ok(starter(&title, trouble, partition))
     }
 }
 
 /// Prompts until the input is valid; without a terminal, returns the default.
-fn prompt<T>(
+fn given_or_prompt<T>(
+    option: Option<T>,
     is_interactive: bool,
     question: &str,
     default: &str,
     parse: impl Fn(&str) -> Result<T, String>,
 ) -> Result<T, Failure> {
+    if let Some(value) = option {
+        return Ok(value);
+    }
     loop {
         let mut answer = String::new();
         if is_interactive {

@@ -33,17 +33,13 @@ impl ReportFormat {
         })
     }
 
-    fn text(self, journal: &Journal) -> String {
+    pub(super) fn text(self, journal: &Journal) -> String {
         match self {
             Self::Html => report::html(journal),
             Self::Junit => report::junit(journal),
             Self::Markdown => report::markdown(journal),
         }
     }
-}
-
-pub(super) fn write(journal: &Journal, format: ReportFormat, path: &Path) -> Result<(), Failure> {
-    files::write(path, format.text(journal))
 }
 
 #[derive(Debug, Args)]
@@ -78,7 +74,7 @@ impl ReportArgs {
         if path == Path::new("-") {
             return print_line(&self.format.text(&journal));
         }
-        write(&journal, self.format, &path)?;
+        files::write(&path, self.format.text(&journal))?;
         let shown = path.display().to_string();
         format.done(&format!("Wrote the report to {shown}"), &json!({"report": shown}))
     }

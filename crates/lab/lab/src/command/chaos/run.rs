@@ -14,11 +14,11 @@ use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
 use tokio::signal::unix::{SignalKind, signal};
 
+use super::lock;
 use super::log::{Log, LogArgs};
 use super::programs::BuiltIn;
 use super::report::ReportFormat;
 use super::watch::Watch;
-use super::{lock, report};
 use crate::cluster::launch;
 use crate::command::release::ReleaseArgs;
 use crate::files;
@@ -256,7 +256,7 @@ impl RunArgs {
         let path = &self.journal_path;
         files::write(path, report.journal.to_text())?;
         for format in &self.report {
-            report::write(&report.journal, *format, &format.beside(path))?;
+            files::write(&format.beside(path), format.text(&report.journal))?;
         }
         Ok(())
     }

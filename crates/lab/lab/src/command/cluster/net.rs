@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
+use serde_json::json;
 use skep_terminal::duration;
 use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
@@ -111,10 +111,9 @@ impl PairArgs {
 }
 
 fn show(format: Format, faults: &[Fault], nothing: &str) -> Result<(), Failure> {
-    let json: Vec<Value> = faults.iter().map(Fault::json).collect();
     let texts: Vec<String> = faults.iter().map(Fault::text).collect();
     let text = if texts.is_empty() { nothing.to_owned() } else { texts.join("\n") };
-    format.done(&text, &json!({"faults": json}))
+    format.done(&text, &json!({"faults": faults}))
 }
 
 #[derive(Debug, Args)]
@@ -179,12 +178,11 @@ fn percent(text: &str) -> Result<f64, String> {
 }
 
 fn print_cleared(format: Format, undone: &[Fault]) -> Result<(), Failure> {
-    let json: Vec<Value> = undone.iter().map(Fault::json).collect();
     let texts: Vec<String> =
         undone.iter().map(|fault| format!("Cleared: {}", fault.text())).collect();
     let text =
         if texts.is_empty() { "No matching fault is active.".to_owned() } else { texts.join("\n") };
-    format.done(&text, &json!({"undone": json}))
+    format.done(&text, &json!({"undone": undone}))
 }
 
 #[derive(Debug, Args)]

@@ -3,13 +3,11 @@
 use std::time::Duration;
 
 use clap::Args;
-use serde::de::DeserializeOwned;
-use serde_json::Value;
 use skep_env::fault::{DiskAction, FaultKind, FaultSpec, MessageKind};
 use skep_terminal::duration;
 use skep_terminal::failure::Failure;
 
-use crate::cluster::faults::{TTL_DEFAULT, check_ttl, millis, names};
+use crate::cluster::faults::{TTL_DEFAULT, check_ttl, millis, named, names};
 
 /// What goes wrong; the flags are those of the document that a node takes.
 #[derive(Debug, Args)]
@@ -108,11 +106,6 @@ enum What {
 
 fn what(text: &str) -> Result<What, String> {
     if text == "block" { Ok(What::Block) } else { named(text).map(What::Fault) }
-}
-
-/// Parses a value by its serialized name.
-fn named<T: DeserializeOwned>(text: &str) -> Result<T, String> {
-    serde_json::from_value(Value::String(text.to_owned())).map_err(|error| error.to_string())
 }
 
 impl SpecArgs {
