@@ -3,10 +3,12 @@
 use std::fmt;
 use std::str::FromStr;
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 /// When the hypothesis is checked.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum HypothesisStrategy {
     /// Before and after the method.
     #[default]
@@ -18,6 +20,8 @@ pub enum HypothesisStrategy {
     /// Repeatedly while it runs, and only then.
     DuringMethodOnly,
     /// Before, while and after it runs.
+    // The Chaos Toolkit still accepts its old misspelling.
+    #[serde(rename(serialize = "continuous", deserialize = "continuously"), alias = "continously")]
     Continuously,
     /// Never.
     Skip,
@@ -46,14 +50,7 @@ impl HypothesisStrategy {
 /// As the log shows it.
 impl fmt::Display for HypothesisStrategy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Default => "default",
-            Self::BeforeMethodOnly => "before-method-only",
-            Self::AfterMethodOnly => "after-method-only",
-            Self::DuringMethodOnly => "during-method-only",
-            Self::Continuously => "continuous",
-            Self::Skip => "skip",
-        })
+        self.serialize(f)
     }
 }
 
@@ -61,21 +58,14 @@ impl FromStr for HypothesisStrategy {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        Ok(match text {
-            "default" => Self::Default,
-            "before-method-only" => Self::BeforeMethodOnly,
-            "after-method-only" => Self::AfterMethodOnly,
-            "during-method-only" => Self::DuringMethodOnly,
-            // The Chaos Toolkit still accepts its old misspelling.
-            "continuously" | "continously" => Self::Continuously,
-            "skip" => Self::Skip,
-            other => return Err(format!("unknown hypothesis strategy: '{other}'")),
-        })
+        Self::deserialize(Value::from(text))
+            .map_err(|_| format!("unknown hypothesis strategy: '{text}'"))
     }
 }
 
 /// When the rollbacks run.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum RollbackStrategy {
     /// Unless the experiment failed or was interrupted.
     #[default]
@@ -90,12 +80,7 @@ pub enum RollbackStrategy {
 
 impl fmt::Display for RollbackStrategy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Default => "default",
-            Self::Always => "always",
-            Self::Never => "never",
-            Self::Deviated => "deviated",
-        })
+        self.serialize(f)
     }
 }
 
@@ -103,18 +88,14 @@ impl FromStr for RollbackStrategy {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        Ok(match text {
-            "default" => Self::Default,
-            "always" => Self::Always,
-            "never" => Self::Never,
-            "deviated" => Self::Deviated,
-            other => return Err(format!("unknown rollback strategy: '{other}'")),
-        })
+        Self::deserialize(Value::from(text))
+            .map_err(|_| format!("unknown rollback strategy: '{text}'"))
     }
 }
 
 /// The parts that a dry run skips.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Dry {
     /// Probes are not run.
     Probes,
@@ -128,12 +109,7 @@ pub enum Dry {
 
 impl fmt::Display for Dry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Probes => "probes",
-            Self::Actions => "actions",
-            Self::Activities => "activities",
-            Self::Pause => "pause",
-        })
+        self.serialize(f)
     }
 }
 

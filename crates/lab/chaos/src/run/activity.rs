@@ -157,7 +157,7 @@ impl Run {
         let message = match self.unless_signalled(foreground, provided).await? {
             Ok(answer) => {
                 if let Some(warning) = answer.warning {
-                    self.log(Level::Warning, warning);
+                    self.warn(warning);
                 }
                 entry.output = self.redactor.value(&answer.output);
                 entry.status = Some(ActivityStatus::Succeeded);

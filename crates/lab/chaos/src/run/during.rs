@@ -62,7 +62,7 @@ impl Run {
                 let name = last_probe(&state);
                 let message =
                     format!("Continuous steady state probe '{name}' is not in the given tolerance");
-                self.log(Level::Warning, &message);
+                self.warn(&message);
                 let message =
                     format!("probe '{name}' is not in the given tolerance while the method runs");
                 self.add_verdict(VerdictKind::Deviation, &name, message, false);

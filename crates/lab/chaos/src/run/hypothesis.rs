@@ -43,10 +43,7 @@ impl Run {
         let mut met = true;
         if entry.status == Some(ActivityStatus::Failed) {
             met = false;
-            self.log(
-                Level::Warning,
-                "Probe terminated unexpectedly, so its tolerance could not be validated",
-            );
+            self.warn("Probe terminated unexpectedly, so its tolerance could not be validated");
         } else if !matches!(self.options.dry, Some(Dry::Probes | Dry::Activities)) {
             let tolerance = &probe["tolerance"];
             let judged =

@@ -118,6 +118,10 @@ impl Run {
         self.log(Level::Info, message);
     }
 
+    pub(crate) fn warn(&self, message: &str) {
+        self.log(Level::Warning, message);
+    }
+
     pub(crate) fn notify(&self, event: &Event<'_>) {
         self.observer.notify(event);
     }
@@ -154,7 +158,7 @@ impl Run {
             value = future => return Ok(value),
         };
         if signal == Signal::Terminate {
-            self.log(Level::Warning, "Caught SIGTERM signal, interrupting experiment now");
+            self.warn("Caught SIGTERM signal, interrupting experiment now");
         }
         Err(Stop::Signal(signal))
     }
@@ -191,7 +195,7 @@ impl Run {
         self.info(&format!("Running experiment: {title}"));
         self.notify(&Event::RunStarted { title: &title });
         if let Some(dry) = self.options.dry {
-            self.log(Level::Warning, &format!("Running experiment with dry {dry}"));
+            self.warn(&format!("Running experiment with dry {dry}"));
         }
     }
 
@@ -236,13 +240,11 @@ impl Run {
         self.set_status(Status::Interrupted);
         match signal {
             Signal::Terminate => self.log(Level::Critical, "SIGTERM signal received"),
-            Signal::Interrupt => {
-                self.log(Level::Warning, "Received a termination signal (Ctrl-C)...");
-            }
-            Signal::Exit => self.log(Level::Warning, "Received the exit signal: 20"),
+            Signal::Interrupt => self.warn("Received a termination signal (Ctrl-C)..."),
+            Signal::Exit => self.warn("Received the exit signal: 20"),
             Signal::ExitNow => {
-                self.log(Level::Warning, "Received the exit signal: 30");
-                self.log(Level::Warning, "Ignoring rollbacks as per signal");
+                self.warn("Received the exit signal: 30");
+                self.warn("Ignoring rollbacks as per signal");
                 return false;
             }
         }

@@ -35,8 +35,7 @@ impl Run {
                     self.log(Level::Critical, "SIGTERM signal received");
                 } else {
                     // The Chaos Toolkit omits the space too.
-                    self.log(
-                        Level::Warning,
+                    self.warn(
                         "Received an exit signal.Terminating now without running the remaining \
                          rollbacks.",
                     );
@@ -69,7 +68,7 @@ impl Run {
                  deviated. Since this is not the case, we will not play them.",
             ),
         };
-        self.log(Level::Warning, message);
+        self.warn(message);
         wanted
     }
 

@@ -93,7 +93,7 @@ impl Run {
         match provider::run(&probe, self.context()).await {
             Ok(answer) => {
                 if let Some(warning) = answer.warning {
-                    self.log(Level::Warning, warning);
+                    self.warn(warning);
                 }
                 // A process or an HTTP call returns a non-empty map, which is truthy in the Chaos Toolkit.
                 Ok(if self.strict() {

@@ -30,51 +30,28 @@ const UNKNOWN: &str = "hypothesis probe tolerance must either be an integer, a s
                        the probe itself to be validated";
 
 fn check_pattern(tolerance: &Value) -> Option<(&'static str, String)> {
-    match tolerance.get("pattern") {
-        None => Some(("", "hypothesis regex probe tolerance must have a `pattern` key".to_owned())),
-        Some(Value::String(text)) => pattern::compile(text).err().map(|error| {
-            let message =
-                format!("hypothesis probe tolerance pattern {text} seems invalid: {error}");
-            ("/pattern", message)
-        }),
-        Some(other) => Some((
-            "/pattern",
-            format!(
-                "hypothesis probe tolerance pattern {} has an invalid type",
-                python::text(other)
-            ),
-        )),
-    }
+    let Some(given) = tolerance.get("pattern") else { return missing("regex", "pattern") };
+    let problem = match given {
+        Value::String(text) => format!("{text} seems invalid: {}", pattern::compile(text).err()?),
+        other => format!("{} has an invalid type", python::text(other)),
+    };
+    Some(("/pattern", format!("hypothesis probe tolerance pattern {problem}")))
 }
 
 fn check_path(tolerance: &Value) -> Option<(&'static str, String)> {
-    let at = "/path";
-    match tolerance.get("path") {
-        None => Some(("", "hypothesis jsonpath probe tolerance must have a `path` key".to_owned())),
-        Some(Value::String(text)) if text.trim().is_empty() => {
-            Some((at, "hypothesis probe tolerance JSON path cannot be empty".to_owned()))
-        }
-        Some(Value::String(text)) => jsonpath::Path::parse(text).err().map(|_| {
-            (at, format!("hypothesis probe tolerance JSON path {} is invalid", text.trim()))
-        }),
-        Some(other) => Some((
-            at,
-            format!(
-                "hypothesis probe tolerance JSON path {} has an invalid type",
-                python::text(other)
-            ),
-        )),
-    }
+    let problem = match tolerance.get("path") {
+        None => return missing("jsonpath", "path"),
+        Some(Value::String(text)) if text.trim().is_empty() => "cannot be empty".to_owned(),
+        Some(Value::String(text)) if jsonpath::Path::parse(text).is_ok() => return None,
+        Some(Value::String(text)) => format!("{} is invalid", text.trim()),
+        Some(other) => format!("{} has an invalid type", python::text(other)),
+    };
+    Some(("/path", format!("hypothesis probe tolerance JSON path {problem}")))
 }
 
 fn check_range(tolerance: &Value) -> Option<(&'static str, String)> {
     let message = match tolerance.get("range") {
-        None => {
-            return Some((
-                "",
-                "hypothesis range probe tolerance must have a `range` key".to_owned(),
-            ));
-        }
+        None => return missing("range", "range"),
         Some(Value::Array(bounds)) => match bounds.as_slice() {
             [low, _] if !is_number(low) => "hypothesis range lower boundary must be a number",
             [_, high] if !is_number(high) => "hypothesis range upper boundary must be a number",
@@ -88,6 +65,10 @@ fn check_range(tolerance: &Value) -> Option<(&'static str, String)> {
 
 fn is_number(value: &Value) -> bool {
     value.is_number() || value.is_boolean()
+}
+
+fn missing(kind: &str, key: &str) -> Option<(&'static str, String)> {
+    Some(("", format!("hypothesis {kind} probe tolerance must have a `{key}` key")))
 }
 
 #[cfg(test)]
