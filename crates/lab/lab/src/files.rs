@@ -50,6 +50,7 @@ pub(crate) fn if_found<T>(
     }
 }
 
+/// The absolute path, for child processes that may have another working directory.
 pub(crate) fn absolute(path: &Path) -> Result<PathBuf, Failure> {
     std::path::absolute(path).map_err(|error| Failure::file("find", path, error))
 }

@@ -12,9 +12,11 @@ use super::plan::Plan;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeKind {
-    /// Has no replicas until the cluster is scaled
+    /// Holds partitions.
+    #[value(help = "Has no replicas until the cluster is scaled")]
     Broker,
-    /// Discovers the brokers automatically
+    /// Stateless; routes requests to the brokers.
+    #[value(help = "Discovers the brokers automatically")]
     Gateway,
 }
 
@@ -65,7 +67,7 @@ impl Seat {
         format!("{}-{}", self.kind.text(), self.id)
     }
 
-    /// The name within the names of network devices, such as `b0`.
+    /// The abbreviation used in network device names, such as `b0`.
     pub(super) fn short_name(self) -> String {
         format!("{}{}", &self.kind.text()[..1], self.id)
     }

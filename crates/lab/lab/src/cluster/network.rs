@@ -174,7 +174,7 @@ pub(super) fn remove(place: &NetworkPlace) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Devices of the host with this prefix.
+/// The file names in a folder that have this prefix.
 fn names_in(folder: &str, prefix: &str) -> Vec<String> {
     let Ok(entries) = std::fs::read_dir(folder) else { return Vec::new() };
     let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());

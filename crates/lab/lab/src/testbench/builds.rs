@@ -40,7 +40,7 @@ pub(super) fn take(folder: &Path, image: &Path, run: &str) -> Result<Build, Stri
     Ok(Build { binary, version })
 }
 
-/// Removes copies that no cluster uses, except this run's.
+/// Removes copies that no cluster uses.
 pub(super) fn clean(folder: &Path) {
     let clusters = fs::read_dir(folder.join("clusters")).into_iter().flatten().flatten();
     let used: Vec<PathBuf> = clusters

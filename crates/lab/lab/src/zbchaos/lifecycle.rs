@@ -137,6 +137,7 @@ fn gateways(context: &Context, how: Stop, all: bool) -> Result<(), Failure> {
         return replace_pods(context, release, how, &pods, word);
     }
     let (_, cluster) = context.target.admin()?.release();
+    // Without standalone gateways, the brokers' embedded ones are meant.
     let mut names: Vec<_> = cluster.entrances().iter().map(|node| node.name.clone()).collect();
     if !all {
         names.truncate(1);

@@ -98,7 +98,7 @@ impl InitArgs {
     }
 }
 
-/// Prompts until the input is valid; without a terminal, returns the default.
+/// Unless the option is given, prompts until the input is valid; without a terminal, returns the default.
 fn given_or_prompt<T>(
     option: Option<T>,
     is_interactive: bool,
