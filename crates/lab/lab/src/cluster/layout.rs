@@ -3,17 +3,20 @@
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
 
+use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
 use super::plan::Plan;
 
 /// The role of a node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeKind {
     /// Holds partitions.
+    #[value(help = "Has no replicas until the cluster is scaled")]
     Broker,
     /// Stateless; routes requests to the brokers.
+    #[value(help = "Discovers the brokers automatically")]
     Gateway,
 }
 
@@ -62,6 +65,11 @@ impl Seat {
     /// `broker-0`, `gateway-1`.
     pub fn name(self) -> String {
         format!("{}-{}", self.kind.text(), self.id)
+    }
+
+    /// The abbreviation used in network device names, such as `b0`.
+    pub(super) fn short_name(self) -> String {
+        format!("{}{}", &self.kind.text()[..1], self.id)
     }
 }
 
@@ -154,11 +162,7 @@ impl NetworkPlace {
 
     /// The bridge's end of a node's veth pair; at most 15 characters.
     pub fn veth(&self, seat: Seat) -> String {
-        let letter = match seat.kind {
-            NodeKind::Broker => 'b',
-            NodeKind::Gateway => 'g',
-        };
-        format!("{}-{letter}{}", self.prefix, seat.id)
+        format!("{}-{}", self.prefix, seat.short_name())
     }
 
     /// The host's address.
