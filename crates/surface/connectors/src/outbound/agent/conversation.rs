@@ -157,7 +157,8 @@ impl ToolResult {
     }
 }
 
-fn text_of(value: &Value) -> Option<String> {
+/// A context or a list is passed as JSON.
+pub(super) fn text_of(value: &Value) -> Option<String> {
     (!value.is_null()).then(|| media::plain(value)).filter(|it| !it.trim().is_empty())
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use skep_bpmn::connectors::SECRETS_HEADER;
 
-use super::conversation::{Block, Message, Role};
+use super::conversation::{Block, Message, Role, text_of};
 use super::memory::Storage;
 use super::schema;
 use crate::cluster::documents::DOCUMENT_KEY;
@@ -15,6 +15,7 @@ use crate::outbound::connector::input::{Input, invalid};
 use crate::outbound::connector::known::Names;
 
 const USER_PROMPT: &str = "data.userPrompt.prompt";
+const FORMAT: &str = "data.response.format.type";
 const SCHEMA: &str = "data.response.format.schema";
 
 pub(super) const ALIASES: Names = &[("data.memory", "maxMessages")];
@@ -48,12 +49,9 @@ impl Settings {
             schema::violation(&schema, &Value::Null)
                 .map_err(|it| invalid(SCHEMA, &format!("a JSON Schema: {it}")))?;
         }
-        let format = match input.text("data.response.format.type")?.as_deref() {
+        let format = match input.text(FORMAT)?.as_deref() {
             None | Some("text") if !schema.is_null() => {
-                return Err(invalid(
-                    "data.response.format.type",
-                    "json, because there is a schema",
-                ));
+                return Err(invalid(FORMAT, "json, because there is a schema"));
             }
             None | Some("text") => {
                 Format::Text { parses_json: input.flag("data.response.format.parseJson")? }
@@ -62,7 +60,7 @@ impl Settings {
                 name: input.text("data.response.format.schemaName")?.unwrap_or("Response".into()),
                 schema,
             },
-            Some(_) => return Err(invalid("data.response.format.type", "text or json")),
+            Some(_) => return Err(invalid(FORMAT, "text or json")),
         };
         let cancels_on_event = match input.text("data.events.behavior")?.as_deref() {
             None | Some("WAIT_FOR_TOOL_CALL_RESULTS") => false,
@@ -73,13 +71,14 @@ impl Settings {
             }
         };
         // The first template has both names.
-        let window = count(input, "data.memory.contextWindowSize")?
-            .or(count(input, "data.memory.maxMessages")?);
+        let window = input.count("data.memory.contextWindowSize")?;
+        let window = window.or(input.count("data.memory.maxMessages")?);
         Ok(Self {
-            system_prompt: prose(input.get("data.systemPrompt.prompt")),
+            system_prompt: text_of(input.get("data.systemPrompt.prompt")),
             storage: Storage::read(input)?,
             window: window.unwrap_or(CONTEXT_WINDOW_DEFAULT) as usize,
-            model_calls_max: count(input, "data.limits.maxModelCalls")?
+            model_calls_max: input
+                .count("data.limits.maxModelCalls")?
                 .unwrap_or(MODEL_CALLS_DEFAULT),
             cancels_on_event,
             format,
@@ -93,7 +92,7 @@ impl Settings {
 pub(super) fn prompt(input: &Input) -> Result<Option<Message>, String> {
     const DOCUMENTS: &str = "data.userPrompt.documents";
     let mut content =
-        Vec::from_iter(prose(input.get(USER_PROMPT)).map(|text| Block::Text { text }));
+        Vec::from_iter(text_of(input.get(USER_PROMPT)).map(|text| Block::Text { text }));
     for document in media::items(input.get(DOCUMENTS)).iter().filter(|it| !it.is_null()) {
         if document.get(DOCUMENT_KEY).is_none() {
             return Err(invalid(DOCUMENTS, "a list of document references"));
@@ -121,17 +120,4 @@ pub(super) fn reject_secret_in_prompt(
         );
     }
     Ok(())
-}
-
-/// A context or a list is passed as JSON.
-fn prose(value: &Value) -> Option<String> {
-    (!value.is_null()).then(|| media::plain(value)).filter(|it| !it.trim().is_empty())
-}
-
-pub(super) fn count(input: &Input, path: &str) -> Result<Option<u64>, String> {
-    let parse = |text: String| text.trim().parse::<u32>().ok().filter(|it| *it > 0);
-    input
-        .text(path)?
-        .map(|it| parse(it).map(u64::from).ok_or_else(|| invalid(path, "a whole number above 0")))
-        .transpose()
 }

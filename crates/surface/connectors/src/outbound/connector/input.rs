@@ -29,17 +29,31 @@ impl Input {
             .ok_or_else(|| format!("the input '{path}' is missing or null; set it in the model"))
     }
 
+    /// Parses the trimmed text. `expected` names the valid values in the error.
+    pub(crate) fn parsed<T>(
+        &self,
+        path: &str,
+        expected: &str,
+        parse: impl FnOnce(&str) -> Option<T>,
+    ) -> Result<Option<T>, String> {
+        let Some(text) = self.text(path)? else { return Ok(None) };
+        parse(text.trim()).map(Some).ok_or_else(|| invalid(path, expected))
+    }
+
     pub(crate) fn flag(&self, path: &str) -> Result<bool, String> {
-        self.text(path)?
-            .map_or(Ok(false), |it| it.trim().to_lowercase().parse())
-            .map_err(|_| invalid(path, "true or false"))
+        Ok(self
+            .parsed(path, "true or false", |it| it.to_lowercase().parse().ok())?
+            .unwrap_or(false))
+    }
+
+    pub(crate) fn count(&self, path: &str) -> Result<Option<u64>, String> {
+        let parse = |text: &str| text.parse::<u32>().ok().filter(|it| *it > 0).map(u64::from);
+        self.parsed(path, "a whole number above 0", parse)
     }
 
     pub(crate) fn seconds(&self, path: &str) -> Result<Option<Duration>, String> {
-        let parse = |text: String| Duration::try_from_secs_f64(text.trim().parse().ok()?).ok();
-        self.text(path)?
-            .map(|it| parse(it).ok_or_else(|| invalid(path, "a number of seconds")))
-            .transpose()
+        let parse = |text: &str| Duration::try_from_secs_f64(text.parse().ok()?).ok();
+        self.parsed(path, "a number of seconds", parse)
     }
 
     /// An ISO 8601 duration, or milliseconds.

@@ -12,7 +12,6 @@ use super::wire::Wire;
 use crate::data::media;
 use crate::egress;
 use crate::limits::MODEL_TIMEOUT_DEFAULT;
-use crate::outbound::agent::settings::count;
 use crate::outbound::connector::input::{Input, invalid};
 use crate::outbound::connector::known::Names;
 use crate::outbound::http::authentication::Authentication;
@@ -114,7 +113,7 @@ impl Groups<'_> {
     }
 
     fn count(&self, names: &[&str]) -> Result<Option<u64>, String> {
-        count(self.input, &self.path(names))
+        self.input.count(&self.path(names))
     }
 
     fn aws_name(&self, name: &str) -> Result<String, String> {
@@ -128,9 +127,7 @@ impl Groups<'_> {
     }
 
     fn number(&self, name: &str) -> Result<Option<Number>, String> {
-        let path = self.path(&[name]);
-        let parse = |text: String| text.trim().parse().map_err(|_| invalid(&path, "a number"));
-        self.input.text(&path)?.map(parse).transpose()
+        self.input.parsed(&self.path(&[name]), "a number", |it| it.parse().ok())
     }
 }
 
@@ -295,7 +292,7 @@ impl Parameters {
             |name| Ok::<_, String>(groups.text(&[name])?.filter(|it| it != "modelDefault"));
         let (thinking, budget) =
             (chosen("thinking.mode")?, groups.path(&["thinking.budgetTokens"]));
-        let thinking_budget = count(groups.input, &budget)?;
+        let thinking_budget = groups.input.count(&budget)?;
         if thinking_budget.is_some() && thinking.as_deref() != Some("enabled") {
             return Err(format!(
                 "the input '{budget}' needs the thinking mode enabled; set or remove it"
