@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::cluster::api::ApiError;
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Rejection {
     pub(crate) status: StatusCode,
     pub(crate) detail: String,
@@ -19,13 +19,7 @@ pub(crate) struct Rejection {
 
 impl Rejection {
     pub(crate) fn new(status: StatusCode, detail: impl Into<String>) -> Self {
-        Self {
-            status,
-            detail: detail.into(),
-            cause: None,
-            challenge: None,
-            may_have_been_applied: false,
-        }
+        Self { status, detail: detail.into(), ..Self::default() }
     }
 
     pub(crate) fn unauthorized(detail: &str) -> Self {

@@ -6,11 +6,12 @@ use serde_json::{Value, json};
 use crate::cluster::documents::DOCUMENT_KEY;
 use crate::data::media;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Role {
     /// Only in a conversation that was written elsewhere. The input has the system prompt.
     System,
+    #[default]
     User,
     Assistant,
     ToolCallResult,
@@ -50,7 +51,7 @@ pub(super) struct Native {
     pub(super) value: Value,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Message {
     pub(super) role: Role,
@@ -89,14 +90,7 @@ impl Medium {
 
 impl Message {
     pub(super) fn new(role: Role, content: Vec<Block>) -> Self {
-        Self {
-            role,
-            content,
-            tool_calls: Vec::new(),
-            results: Vec::new(),
-            metadata: Value::Null,
-            native: None,
-        }
+        Self { role, content, ..Self::default() }
     }
 
     pub(super) fn of_results(results: Vec<ToolResult>) -> Self {
