@@ -107,9 +107,8 @@ impl Worker {
         }
         let work = async {
             let outcome = AssertUnwindSafe(self.executor.execute(&job)).catch_unwind().await;
-            let outcome = outcome.unwrap_or_else(|_| {
-                Outcome::incident("the connector panicked; please report this".into())
-            });
+            let panicked = |_| Err("the connector panicked; please report this".to_owned());
+            let outcome = outcome.unwrap_or_else(panicked).unwrap_or_else(Outcome::incident);
             // The retry of a failed job can arrive before the response to its failure.
             let ends_job =
                 matches!(outcome, Outcome::Complete(_) | Outcome::Step(_) | Outcome::Throw { .. });

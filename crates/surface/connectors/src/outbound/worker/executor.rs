@@ -47,26 +47,19 @@ impl Executor {
         self.models.clear();
     }
 
-    pub(super) async fn execute(&self, job: &Job) -> Outcome {
+    /// An error is the message of an incident.
+    pub(super) async fn execute(&self, job: &Job) -> Result<Outcome, String> {
         // First, so that a call is not made whose result cannot be used.
-        let expressions = match Expressions::read(&job.custom_headers) {
-            Ok(expressions) => expressions,
-            Err(message) => return Outcome::incident(message),
-        };
+        let expressions = Expressions::read(&job.custom_headers)?;
         let model = match self.model(job).await {
             Ok(model) => model,
             Err(error) if error.is_transient() => {
-                return Outcome::Defer(DEFERRAL_MIN, error.to_string());
+                return Ok(Outcome::Defer(DEFERRAL_MIN, error.to_string()));
             }
-            Err(error) => return Outcome::incident(format!("cannot read the model: {error}")),
+            Err(error) => return Err(format!("cannot read the model: {error}")),
         };
-        let mappings = model.mappings_of(&job.element_id);
-        let before = known::reject_unread_credential(&self.descriptor, mappings)
-            .and_then(|()| Attempts::of(job));
-        let before = match before {
-            Ok(attempts) => attempts,
-            Err(message) => return Outcome::incident(message),
-        };
+        known::reject_unread_credential(&self.descriptor, model.mappings_of(&job.element_id))?;
+        let before = Attempts::of(job)?;
         let grants = model.grants.get(&job.element_id).filter(|_| job.needs_grants());
         let mut call = Call::new(&self.shared, job, &model, before.clone());
         let decide = |call: &mut Call<'_>, result| {
@@ -85,14 +78,14 @@ impl Executor {
         };
         let mut input = match self.input(&mut call, grants.cloned().unwrap_or_default()) {
             Ok(input) => input,
-            Err(message) => return decide(&mut call, Err(message.into())),
+            Err(message) => return Ok(decide(&mut call, Err(message.into()))),
         };
         let json = job.variables.get();
         let bytes = json.len() + if json.contains(DOCUMENT_KEY) { BODY_BYTES_MAX } else { 0 };
         let slot =
             self.connector.endpoint(&input).map(|it| self.slots.admit(it, 1 + bytes / SLOT_BYTES));
         if let Some(Err(backoff)) = slot {
-            return Outcome::Defer(backoff, "the endpoint has too many calls in flight".to_owned());
+            return Ok(Outcome::Defer(backoff, "the endpoint has too many calls in flight".into()));
         }
         let work = async {
             functions::apply(&mut call, &mut input.0).await?;
@@ -101,7 +94,7 @@ impl Executor {
         let result = tokio::time::timeout(CALL_TIMEOUT, work).await.unwrap_or_else(|_| {
             Err(Failure::no_response(format!("the call timed out after {CALL_TIMEOUT:?}")))
         });
-        decide(&mut call, result)
+        Ok(decide(&mut call, result))
     }
 
     fn input(&self, call: &mut Call<'_>, grants: Grants) -> Result<Input, String> {
