@@ -54,12 +54,18 @@ struct Lists {
 }
 
 impl Lists {
-    fn take(arguments: &mut Arguments, wanted: &str, unwanted: &str) -> Self {
-        Self { wanted: arguments.list(wanted), unwanted: arguments.list(unwanted) }
+    fn take(arguments: &mut Arguments, prefix: &str, suffix: &str) -> Self {
+        let mut list = |kind: &str| arguments.list(&format!("{prefix}-{kind}{suffix}"));
+        Self { wanted: list("inclusion"), unwanted: list("exclusion") }
     }
 
     fn is_empty(&self) -> bool {
         self.wanted.is_empty() && self.unwanted.is_empty()
+    }
+
+    fn lets(&self, matches: impl Fn(&str) -> bool) -> bool {
+        let has = |list: &[String]| list.iter().any(|it| matches(it));
+        (self.wanted.is_empty() || has(&self.wanted)) && !has(&self.unwanted)
     }
 }
 
@@ -75,17 +81,12 @@ struct VariableRules {
 impl VariableRules {
     fn take(arguments: &mut Arguments, under: &str, scope: &str) -> Self {
         let mut lists = |what: &str, how: &str| {
-            let name = |kind: &str| format!("{under}variable-{what}-{kind}{how}{scope}");
-            Lists::take(arguments, &name("inclusion"), &name("exclusion"))
+            Lists::take(arguments, &format!("{under}variable-{what}"), &format!("{how}{scope}"))
         };
         let exact = lists("name", "-exact");
         let (starts, ends) = (lists("name", "-start-with"), lists("name", "-end-with"));
         let types = lists("value-type", "");
         Self { exact, starts, ends, types }
-    }
-
-    fn is_empty(&self) -> bool {
-        [&self.exact, &self.starts, &self.ends, &self.types].iter().all(|lists| lists.is_empty())
     }
 
     fn lets(&self, name: &str, value: &[u8]) -> bool {
@@ -96,18 +97,9 @@ impl VariableRules {
         };
         let Self { exact, starts, ends, types } = self;
         let is_open = [exact, starts, ends].iter().all(|lists| lists.wanted.is_empty());
-        if !is_open && !any(&exact.wanted, &starts.wanted, &ends.wanted) {
-            return false;
-        }
-        if any(&exact.unwanted, &starts.unwanted, &ends.unwanted) {
-            return false;
-        }
-        if types.is_empty() {
-            return true;
-        }
-        let kind = kind_of(value);
-        let is = |wanted: &String| wanted.eq_ignore_ascii_case(kind);
-        (types.wanted.is_empty() || types.wanted.iter().any(is)) && !types.unwanted.iter().any(is)
+        (is_open || any(&exact.wanted, &starts.wanted, &ends.wanted))
+            && !any(&exact.unwanted, &starts.unwanted, &ends.unwanted)
+            && types.lets(|it| it.eq_ignore_ascii_case(kind_of(value)))
     }
 }
 
@@ -164,11 +156,7 @@ impl Filter {
             commands: arguments.switch(&name("command"), false)?,
             rejections: arguments.switch(&name("rejection"), false)?,
             types,
-            processes: Lists::take(
-                arguments,
-                &name("bpmn-process-id-inclusion"),
-                &name("bpmn-process-id-exclusion"),
-            ),
+            processes: Lists::take(arguments, &name("bpmn-process-id"), ""),
             local_variables: arguments.switch(&name("export-local-variables"), true)?,
             variables: VariableRules::take(arguments, under, ""),
             of_roots: VariableRules::take(arguments, under, "-root"),
@@ -201,7 +189,6 @@ impl Filter {
     }
 
     fn lets_process(&self, payload: &Payload) -> bool {
-        let Lists { wanted, unwanted } = &self.processes;
         if self.processes.is_empty() {
             return true;
         }
@@ -210,8 +197,7 @@ impl Filter {
             if let ("bpmnProcessId", Field::Text(process)) = (name, field)
                 && !process.is_empty()
             {
-                let is = |known: &String| known == process;
-                lets = (wanted.is_empty() || wanted.iter().any(is)) && !unwanted.iter().any(is);
+                lets = self.processes.lets(|it| it == process);
             }
         });
         lets
@@ -224,7 +210,7 @@ impl Filter {
         let of_scope = if is_local { &self.of_scopes } else { &self.of_roots };
         (self.local_variables || !is_local)
             && self.variables.lets(name, value)
-            && (of_scope.is_empty() || of_scope.lets(name, value))
+            && of_scope.lets(name, value)
     }
 }
 
