@@ -10,7 +10,7 @@ use crate::arguments::{Arguments, SettingError, plain};
 use crate::control::Control;
 use crate::plan::Plan;
 use crate::runner::Exporter;
-use crate::sink::elasticsearch::{Engine, Flavour};
+use crate::sink::elasticsearch::{Flavour, Indexer};
 use crate::sink::file::Files;
 use crate::sink::postgresql::Database;
 use crate::sink::pull::Records;
@@ -96,7 +96,7 @@ pub fn build(
     let mut records = None;
     let search = |flavour, arguments: &mut Arguments| -> Result<Arc<dyn Reader>, SettingError> {
         let plan = Plan::take(name, version, arguments, "index.", SEARCH_DELAY)?;
-        let engine = Engine::take(flavour, arguments, &plan, runtime.clone())?;
+        let engine = Indexer::take(flavour, arguments, &plan, runtime.clone())?;
         Ok(Arc::new(Exporter::new(plan, engine, control.clone())))
     };
     let reader: Arc<dyn Reader> = match kind {
@@ -114,7 +114,7 @@ pub fn build(
         }
         Kind::PostgreSql => {
             let plan = Plan::take(name, version, arguments, "", DATABASE_DELAY)?;
-            let database = Database::take(arguments, runtime.clone())?;
+            let database = Arc::new(Database::take(arguments, runtime.clone())?);
             Arc::new(Exporter::new(plan, database, control.clone()))
         }
         Kind::Pull => {

@@ -14,7 +14,6 @@ use bytes::Bytes;
 use serde_json::Value;
 use skep_http::header::HeaderMap;
 use skep_http::{Method, Response, StatusCode};
-use skep_protocol::Payload;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
@@ -27,37 +26,29 @@ use crate::limits::TEMPLATE_CHECK_MS;
 pub(crate) use settings::Flavour;
 use settings::Settings;
 
-/// One cluster of a search engine.
-pub(crate) struct Engine(Arc<Inner>);
-
-struct Inner {
-    client: HttpClient,
-    settings: Settings,
-    /// Templates and policy are there.
-    is_ready: Mutex<bool>,
-}
-
-/// The way of one partition to it.
+/// Writes to one cluster of a search engine. Each partition has a clone.
+#[derive(Clone)]
 pub(crate) struct Indexer {
-    engine: Arc<Inner>,
+    settings: Arc<Settings>,
+    /// Templates and policy are there.
+    is_ready: Arc<Mutex<bool>>,
     client: HttpClient,
     /// When its last bulk request got a 200.
     confirmed_at: Option<Instant>,
 }
 
-impl Target for Engine {
-    type Sink = Indexer;
+impl Target for Indexer {
+    type Sink = Self;
 
-    fn open(&self, _source: &Source) -> Indexer {
-        Indexer { engine: self.0.clone(), client: self.0.client.clone(), confirmed_at: None }
+    fn open(&self, _source: &Source) -> Self {
+        self.clone()
     }
 }
 
 impl Sink for Indexer {
     fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
         let Exported { position, timestamp_ms, value_type, partition, json, sequence } = *record;
-        let settings = &self.engine.settings;
-        let index = settings.index(value_type, timestamp_ms);
+        let index = self.settings.index(value_type, timestamp_ms);
         let action = serde_json::json!({ "index": {
             "_index": index, "_id": format!("{partition}-{position}"), "routing": partition.to_string(),
         }});
@@ -83,7 +74,7 @@ impl Sink for Indexer {
             response.as_ref().is_ok_and(|it| it.status.is_success()).then(Instant::now);
         if response.is_err() {
             // The cluster may come back empty.
-            *self.engine.is_ready.lock().await = false;
+            *self.is_ready.lock().await = false;
         }
         bulk_response::classify(&response?)
     }
@@ -96,17 +87,16 @@ impl Sink for Indexer {
 impl Indexer {
     /// Puts policy and templates before the first record of any partition: an index that makes itself has the wrong fields.
     async fn make_ready(&mut self) -> Result<(), SinkError> {
-        let engine = self.engine.clone();
-        let settings = &engine.settings;
+        let (settings, readiness) = (self.settings.clone(), self.is_ready.clone());
         // Checked without the lock, so that a slow node does not block the other partitions.
-        let was_ready = *engine.is_ready.lock().await;
+        let was_ready = *readiness.lock().await;
         let is_recent = |at: Instant| at.elapsed() < Duration::from_millis(TEMPLATE_CHECK_MS);
         if was_ready
-            && (self.confirmed_at.is_some_and(is_recent) || self.has_templates(settings).await?)
+            && (self.confirmed_at.is_some_and(is_recent) || self.has_templates(&settings).await?)
         {
             return Ok(());
         }
-        let mut is_ready = engine.is_ready.lock().await;
+        let mut is_ready = readiness.lock().await;
         if *is_ready && !was_ready {
             return Ok(());
         }
@@ -117,9 +107,11 @@ impl Indexer {
         }
         if settings.creates_templates {
             let path = format!("/_component_template/{}", settings.prefix);
-            self.put(&path, &template::of_all(settings)).await?;
+            self.put(&path, &template::of_all(&settings)).await?;
             for payload in EXAMPLES.iter().filter(|it| settings.types.contains(&it.value_type())) {
-                self.put_template(settings, payload).await?;
+                let name = settings.index_of_version(payload.value_type());
+                let template = template::of_type(&settings, payload);
+                self.put(&format!("/_index_template/{name}"), &template).await?;
             }
         }
         *is_ready = true;
@@ -139,18 +131,9 @@ impl Indexer {
         Ok(known.status != StatusCode::NOT_FOUND)
     }
 
-    async fn put_template(
-        &mut self,
-        settings: &Settings,
-        payload: &Payload,
-    ) -> Result<(), SinkError> {
-        let name = settings.index_of_version(payload.value_type());
-        self.put(&format!("/_index_template/{name}"), &template::of_type(settings, payload)).await
-    }
-
     /// OpenSearch wants to hear of the policy that is replaced.
     async fn put_policy(&mut self, path: &str, policy: &Value) -> Result<(), SinkError> {
-        if self.engine.settings.flavour == Flavour::Elasticsearch {
+        if self.settings.flavour == Flavour::Elasticsearch {
             return self.put(path, policy).await;
         }
         let known = self.get(path).await?;
@@ -214,7 +197,7 @@ mod tests {
             arguments.add(name, argument);
         }
         let plan = Plan::take("es", "8.9.0", &mut arguments, "index.", Duration::ZERO).unwrap();
-        Engine::take(flavour, &mut arguments, &plan, Handle::current())
+        Indexer::take(flavour, &mut arguments, &plan, Handle::current())
             .unwrap()
             .open(&Source { partition: 1, ..Source::default() })
     }

@@ -20,16 +20,13 @@ const STDOUT: &str = "-";
 
 /// See the module.
 #[derive(Clone, Debug)]
-pub(crate) struct Files(Arc<Place>);
-
-#[derive(Debug)]
-enum Place {
+pub(crate) enum Files {
     Stdout,
-    Files(Rotation),
+    Rotating(Arc<Rotation>),
 }
 
 #[derive(Debug)]
-struct Rotation {
+pub(crate) struct Rotation {
     path: PathBuf,
     bytes_max: u64,
     kept: usize,
@@ -44,20 +41,20 @@ impl Files {
         let bytes_max = arguments.bytes("rotate-size", limits::FILE_BYTES)?;
         let kept = arguments.number("rotate-keep", limits::FILES_KEPT, 0..=usize::MAX)?;
         if path == STDOUT {
-            return Ok(Self(Arc::new(Place::Stdout)));
+            return Ok(Self::Stdout);
         }
         let (path, open) = (PathBuf::from(path), Mutex::default());
-        Ok(Self(Arc::new(Place::Files(Rotation { path, bytes_max, kept, open }))))
+        Ok(Self::Rotating(Arc::new(Rotation { path, bytes_max, kept, open })))
     }
 
     fn write(&self, lines: &[u8]) -> Result<(), String> {
-        match &*self.0 {
-            Place::Stdout => {
+        match self {
+            Self::Stdout => {
                 let mut stdout = io::stdout().lock();
                 let written = stdout.write_all(lines).and_then(|()| stdout.flush());
                 written.map_err(|error| format!("stdout: {error}"))
             }
-            Place::Files(files) => {
+            Self::Rotating(files) => {
                 files.write(lines).map_err(|error| format!("{}: {error}", files.path.display()))
             }
         }

@@ -24,10 +24,7 @@ use connection::{Connection, Connector};
 use schema::Schema;
 
 /// A database.
-#[derive(Clone)]
-pub(crate) struct Database(Arc<Inner>);
-
-struct Inner {
+pub(crate) struct Database {
     connector: Connector,
     schema: Schema,
     timeout: Duration,
@@ -36,7 +33,7 @@ struct Inner {
 
 /// Writes the records of one partition.
 pub(crate) struct Writer {
-    database: Database,
+    database: Arc<Database>,
     /// Its `end` rises with the records that are sent.
     source: Source,
     /// None before the first records, and after a failure.
@@ -59,11 +56,9 @@ impl Database {
         let schema = arguments.text("schema").unwrap_or_else(|| "skep".to_owned());
         let schema = Schema::new(&schema).map_err(SettingError)?;
         let timeout = Duration::from_millis(timeout);
-        Ok(Self(Arc::new(Inner { connector, schema, timeout, runtime })))
+        Ok(Self { connector, schema, timeout, runtime })
     }
-}
 
-impl Inner {
     async fn connect(&self) -> Result<Connection, SinkError> {
         let mut connection = self.connector.connect().await.map_err(SinkError::Unavailable)?;
         migration::migrate(&mut connection.client, &self.schema)
@@ -127,7 +122,7 @@ impl Inner {
     }
 }
 
-impl Target for Database {
+impl Target for Arc<Database> {
     type Sink = Writer;
 
     fn open(&self, source: &Source) -> Writer {
@@ -143,7 +138,7 @@ impl Sink for Writer {
         let records = lines.lines().map(|json| replace_nul(json).into_owned()).collect();
         let write =
             Write { source: self.source.clone(), delivery: part.delivery, records, last_position };
-        let (database, connection) = (self.database.0.clone(), self.connection.take());
+        let (database, connection) = (self.database.clone(), self.connection.take());
         let work = async move {
             let mut connection = match connection {
                 Some(connection) if !connection.client.is_closed() => connection,
@@ -152,7 +147,7 @@ impl Sink for Writer {
             let written = database.write(&mut connection.client, &write).await;
             Ok::<_, SinkError>((connection, written))
         };
-        let Inner { timeout, runtime, .. } = &*self.database.0;
+        let Database { timeout, runtime, .. } = &*self.database;
         let work = AbortOnDropHandle::new(runtime.spawn(tokio::time::timeout(*timeout, work)));
         let (connection, written) =
             work.await.map_err(|error| SinkError::Unavailable(error.to_string()))?.map_err(

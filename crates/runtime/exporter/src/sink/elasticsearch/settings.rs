@@ -1,13 +1,14 @@
 //! The settings that exporters of the field have, and the names that follow from them.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use serde_json::{Value, json};
 use skep_protocol::ValueType;
 use tokio::runtime::Handle;
 
+use super::Indexer;
 use super::date::DatePattern;
-use super::{Engine, Inner};
 use crate::arguments::{Arguments, SettingError};
 use crate::plan::Plan;
 use crate::sink::http::HttpClient;
@@ -46,7 +47,7 @@ pub(super) struct Settings {
     pub(super) types: BTreeSet<ValueType>,
 }
 
-impl Engine {
+impl Indexer {
     /// Takes its settings.
     pub(crate) fn take(
         flavour: Flavour,
@@ -56,7 +57,7 @@ impl Engine {
     ) -> Result<Self, SettingError> {
         let client = client(flavour, arguments, runtime)?;
         let settings = Settings::take(flavour, arguments, plan)?;
-        Ok(Self(std::sync::Arc::new(Inner { client, settings, is_ready: false.into() })))
+        Ok(Self { client, settings: settings.into(), is_ready: Arc::default(), confirmed_at: None })
     }
 }
 
