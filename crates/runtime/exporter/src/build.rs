@@ -10,6 +10,7 @@ use crate::arguments::{Arguments, SettingError, plain};
 use crate::control::Control;
 use crate::plan::Plan;
 use crate::runner::Exporter;
+use crate::sink::Target;
 use crate::sink::elasticsearch::{Flavour, Indexer};
 use crate::sink::file::Files;
 use crate::sink::postgresql::Database;
@@ -94,34 +95,27 @@ pub fn build(
 ) -> Result<Built, SettingError> {
     let control = Arc::new(Control::default());
     let mut records = None;
-    let search = |flavour, arguments: &mut Arguments| -> Result<Arc<dyn Reader>, SettingError> {
-        let plan = Plan::take(name, version, arguments, "index.", SEARCH_DELAY)?;
-        let engine = Indexer::take(flavour, arguments, &plan, runtime.clone())?;
-        Ok(Arc::new(Exporter::new(plan, engine, control.clone())))
+    let (under, delay) = match kind {
+        Kind::Elasticsearch | Kind::OpenSearch => ("index.", SEARCH_DELAY),
+        Kind::Webhook => ("", WEBHOOK_DELAY),
+        Kind::PostgreSql => ("", DATABASE_DELAY),
+        Kind::File | Kind::Pull => ("", Duration::ZERO),
     };
-    let reader: Arc<dyn Reader> = match kind {
-        Kind::Elasticsearch => search(Flavour::Elasticsearch, arguments)?,
-        Kind::OpenSearch => search(Flavour::OpenSearch, arguments)?,
-        Kind::File => {
-            let plan = Plan::take(name, version, arguments, "", Duration::ZERO)?;
-            let files = Files::take(arguments)?;
-            Arc::new(Exporter::new(plan, files, control.clone()))
-        }
-        Kind::Webhook => {
-            let plan = Plan::take(name, version, arguments, "", WEBHOOK_DELAY)?;
-            let hook = Webhook::take(arguments, runtime.clone())?;
-            Arc::new(Exporter::new(plan, hook, control.clone()))
-        }
+    let plan = Plan::take(name, version, arguments, under, delay)?;
+    let mut indexer = |flavour| Indexer::take(flavour, arguments, &plan, runtime.clone());
+    let reader = match kind {
+        Kind::Elasticsearch => reader(indexer(Flavour::Elasticsearch)?, plan, &control),
+        Kind::OpenSearch => reader(indexer(Flavour::OpenSearch)?, plan, &control),
+        Kind::File => reader(Files::take(arguments)?, plan, &control),
+        Kind::Webhook => reader(Webhook::take(arguments, runtime.clone())?, plan, &control),
         Kind::PostgreSql => {
-            let plan = Plan::take(name, version, arguments, "", DATABASE_DELAY)?;
-            let database = Arc::new(Database::take(arguments, runtime.clone())?);
-            Arc::new(Exporter::new(plan, database, control.clone()))
+            reader(Arc::new(Database::take(arguments, runtime.clone())?), plan, &control)
         }
-        Kind::Pull => {
-            let plan = Plan::take(name, version, arguments, "", Duration::ZERO)?;
-            let target = records.insert(Records::default()).clone();
-            Arc::new(Exporter::new(plan, target, control.clone()))
-        }
+        Kind::Pull => reader(records.insert(Records::default()).clone(), plan, &control),
     };
     Ok(Built { name: name.to_owned(), reader, control, records })
+}
+
+fn reader(target: impl Target, plan: Plan, control: &Arc<Control>) -> Arc<dyn Reader> {
+    Arc::new(Exporter::new(plan, target, control.clone()))
 }
