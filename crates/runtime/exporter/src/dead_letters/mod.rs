@@ -74,7 +74,7 @@ pub(crate) struct Queue {
     retries: BTreeSet<u64>,
     chunks: Chunks,
     /// The dead-letter file does not have the latest change.
-    is_file_stale: bool,
+    pub(crate) is_file_stale: bool,
 }
 
 impl Queue {
@@ -172,15 +172,6 @@ impl Queue {
                 self.chunks.uncommitted.remove(key);
             }
         }
-    }
-
-    pub(crate) fn is_file_stale(&self) -> bool {
-        self.is_file_stale
-    }
-
-    /// The file could not be written.
-    pub(crate) fn mark_file_stale(&mut self) {
-        self.is_file_stale = true;
     }
 }
 

@@ -37,7 +37,7 @@ impl<S: Sink> Run<S> {
 
     /// When the dead-letter file is rewritten; `None` while it is current.
     pub(super) fn file_due(&self) -> Option<Instant> {
-        self.dead_letters.lock().is_file_stale().then_some(self.file_due)
+        self.dead_letters.lock().is_file_stale.then_some(self.file_due)
     }
 
     /// The file is only a copy, so a failure does not stop the exporter.
@@ -53,7 +53,7 @@ impl<S: Sink> Run<S> {
                 exporter, partition, %reason,
                 "the dead-letter file is out of date; check the data disk, and use `skep exporters dead-letters`"
             );
-            self.dead_letters.lock().mark_file_stale();
+            self.dead_letters.lock().is_file_stale = true;
             pause_ms = limits::PAUSE_MAX_MS;
         }
         self.file_due = Instant::now() + Duration::from_millis(pause_ms);

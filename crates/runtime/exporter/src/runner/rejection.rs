@@ -30,17 +30,11 @@ pub(super) struct Evidence {
     /// canary counts only for `rejections-in-a-row` of them.
     canary_uses: usize,
     /// The canary was accepted in the previous request.
-    is_vouched: bool,
+    pub(super) is_vouched: bool,
     /// Rejections up to this position are proven; the records are waiting for room in the queue.
     proven_to: u64,
     /// Attempts that found no evidence.
     attempts: u32,
-}
-
-impl Evidence {
-    pub(super) fn take_vouched(&mut self) -> bool {
-        std::mem::take(&mut self.is_vouched)
-    }
 }
 
 impl<S: Sink> Run<S> {

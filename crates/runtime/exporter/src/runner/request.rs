@@ -23,7 +23,7 @@ pub(super) enum Outcome {
 impl<S: Sink> Run<S> {
     /// Sends the next part of the batch, and backs off when it does not arrive.
     pub(super) async fn send(&mut self) {
-        let is_vouched_for = self.evidence.take_vouched();
+        let is_vouched_for = std::mem::take(&mut self.evidence.is_vouched);
         match self.request(None, Delivery::Stream).await {
             Outcome::Accepted(refused) => self.accepted(refused).await,
             Outcome::Failed(SinkError::Rejected(_)) if self.batch.halve() => {}
