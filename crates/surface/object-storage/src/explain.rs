@@ -80,25 +80,23 @@ impl Explainer {
             None => body.to_owned(),
         };
         let detail = self.masked(detail.trim().trim_end_matches('.'));
+        let denied =
+            format!("; check the credentials ({}) and their permissions", self.credentials());
+        let other = |remedy| (ErrorKind::Other, remedy);
         let (kind, remedy) = match (status.get(..3).unwrap_or_default(), code) {
             (_, "NoSuchBucket" | "ContainerNotFound") => {
-                (ErrorKind::Other, "; create the bucket, or correct its name".to_owned())
+                other("; create the bucket, or correct its name")
             }
-            (_, "RequestTimeTooSkewed") => {
-                (ErrorKind::Other, "; correct this machine's clock".to_owned())
+            (_, "RequestTimeTooSkewed") => other("; correct this machine's clock"),
+            (_, "AuthorizationHeaderMalformed") => other("; check --backup-region"),
+            ("401" | "403", _) | (_, "ExpiredToken" | "InvalidToken") => {
+                (ErrorKind::PermissionDenied, denied.as_str())
             }
-            (_, "AuthorizationHeaderMalformed") => {
-                (ErrorKind::Other, "; check --backup-region".to_owned())
-            }
-            ("401" | "403", _) | (_, "ExpiredToken" | "InvalidToken") => (
-                ErrorKind::PermissionDenied,
-                format!("; check the credentials ({}) and their permissions", self.credentials()),
-            ),
-            ("404", _) => (ErrorKind::NotFound, String::new()),
+            ("404", _) => (ErrorKind::NotFound, ""),
             ("301" | "302" | "307" | "308", _) => {
-                (ErrorKind::Other, "; check --backup-region and --backup-endpoint".to_owned())
+                other("; check --backup-region and --backup-endpoint")
             }
-            _ => (ErrorKind::Other, String::new()),
+            _ => other(""),
         };
         let separator = if detail.is_empty() { "" } else { ", " };
         (kind, format!("HTTP {status}{separator}{detail}{remedy}"))
