@@ -38,57 +38,47 @@ pub enum ErrorKind {
 }
 
 impl ErrorKind {
+    /// The gRPC code, the HTTP status and the title.
+    fn mapping(self) -> (Code, StatusCode, &'static str) {
+        use StatusCode as Http;
+        match self {
+            Self::InvalidArgument => (Code::InvalidArgument, Http::BAD_REQUEST, "INVALID_ARGUMENT"),
+            Self::NotFound => (Code::NotFound, Http::NOT_FOUND, "NOT_FOUND"),
+            Self::AlreadyExists => (Code::AlreadyExists, Http::CONFLICT, "ALREADY_EXISTS"),
+            Self::InvalidState => (Code::FailedPrecondition, Http::CONFLICT, "INVALID_STATE"),
+            Self::Unauthenticated => (Code::Unauthenticated, Http::UNAUTHORIZED, "UNAUTHORIZED"),
+            Self::Forbidden => (Code::PermissionDenied, Http::FORBIDDEN, "FORBIDDEN"),
+            Self::ResourceExhausted => {
+                (Code::ResourceExhausted, Http::SERVICE_UNAVAILABLE, "RESOURCE_EXHAUSTED")
+            }
+            Self::Unavailable => (Code::Unavailable, Http::SERVICE_UNAVAILABLE, "UNAVAILABLE"),
+            Self::DeadlineExceeded => {
+                (Code::DeadlineExceeded, Http::GATEWAY_TIMEOUT, "DEADLINE_EXCEEDED")
+            }
+            Self::Unimplemented => (Code::Unimplemented, Http::NOT_IMPLEMENTED, "UNIMPLEMENTED"),
+            Self::ProcessingError => {
+                (Code::Internal, Http::INTERNAL_SERVER_ERROR, "PROCESSING_ERROR")
+            }
+            Self::Internal => (Code::Internal, Http::INTERNAL_SERVER_ERROR, "INTERNAL"),
+        }
+    }
+
     /// The gRPC code.
     #[must_use]
     pub fn code(self) -> Code {
-        match self {
-            Self::InvalidArgument => Code::InvalidArgument,
-            Self::NotFound => Code::NotFound,
-            Self::AlreadyExists => Code::AlreadyExists,
-            Self::InvalidState => Code::FailedPrecondition,
-            Self::Unauthenticated => Code::Unauthenticated,
-            Self::Forbidden => Code::PermissionDenied,
-            Self::ResourceExhausted => Code::ResourceExhausted,
-            Self::Unavailable => Code::Unavailable,
-            Self::DeadlineExceeded => Code::DeadlineExceeded,
-            Self::Unimplemented => Code::Unimplemented,
-            Self::ProcessingError | Self::Internal => Code::Internal,
-        }
+        self.mapping().0
     }
 
     /// The HTTP status.
     #[must_use]
     pub fn status(self) -> StatusCode {
-        match self {
-            Self::InvalidArgument => StatusCode::BAD_REQUEST,
-            Self::NotFound => StatusCode::NOT_FOUND,
-            Self::AlreadyExists | Self::InvalidState => StatusCode::CONFLICT,
-            Self::Unauthenticated => StatusCode::UNAUTHORIZED,
-            Self::Forbidden => StatusCode::FORBIDDEN,
-            Self::ResourceExhausted | Self::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
-            Self::DeadlineExceeded => StatusCode::GATEWAY_TIMEOUT,
-            Self::Unimplemented => StatusCode::NOT_IMPLEMENTED,
-            Self::ProcessingError | Self::Internal => StatusCode::INTERNAL_SERVER_ERROR,
-        }
+        self.mapping().1
     }
 
     /// The title of the problem detail.
     #[must_use]
     pub fn title(self) -> &'static str {
-        match self {
-            Self::InvalidArgument => "INVALID_ARGUMENT",
-            Self::NotFound => "NOT_FOUND",
-            Self::AlreadyExists => "ALREADY_EXISTS",
-            Self::InvalidState => "INVALID_STATE",
-            Self::Unauthenticated => "UNAUTHORIZED",
-            Self::Forbidden => "FORBIDDEN",
-            Self::ResourceExhausted => "RESOURCE_EXHAUSTED",
-            Self::Unavailable => "UNAVAILABLE",
-            Self::DeadlineExceeded => "DEADLINE_EXCEEDED",
-            Self::Unimplemented => "UNIMPLEMENTED",
-            Self::ProcessingError => "PROCESSING_ERROR",
-            Self::Internal => "INTERNAL",
-        }
+        self.mapping().2
     }
 }
 
