@@ -48,7 +48,7 @@ pub(super) fn no_webhooks() -> Router {
     async fn respond(request: Request) -> Response {
         let detail = "This node serves no webhooks: start it with --connectors, or call the port of `skep connectors`";
         problem::write(
-            Problem::new(StatusCode::NOT_FOUND, "Not Found", detail).into_response(),
+            Problem::of_status(StatusCode::NOT_FOUND, detail).into_response(),
             request.uri().path(),
         )
     }

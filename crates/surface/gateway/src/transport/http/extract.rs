@@ -89,11 +89,7 @@ pub(crate) fn unreadable() -> Problem {
 }
 
 fn unsupported_media_type() -> Problem {
-    Problem::new(
-        StatusCode::UNSUPPORTED_MEDIA_TYPE,
-        "Unsupported Media Type",
-        "Expected Content-Type application/json",
-    )
+    Problem::of_status(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Expected Content-Type application/json")
 }
 
 pub(crate) fn too_large() -> Problem {

@@ -33,9 +33,14 @@ impl Problem {
         Self { status, title, detail: detail.into(), may_have_been_applied }
     }
 
+    /// A problem whose title is the reason phrase of its status.
+    pub(crate) fn of_status(status: StatusCode, detail: impl Into<String>) -> Self {
+        Self::new(status, status.canonical_reason().unwrap_or_default(), detail)
+    }
+
     /// A malformed request.
     pub(crate) fn bad_request(detail: impl Into<String>) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "Bad Request", detail)
+        Self::of_status(StatusCode::BAD_REQUEST, detail)
     }
 
     pub(crate) fn not_found(detail: impl Into<String>) -> Self {
@@ -106,7 +111,7 @@ impl Future for Completed {
             Some(response) => ready!(Pin::new(response).poll(context))?,
             None => {
                 let detail = "Expected an Accept header that allows application/json";
-                Problem::new(StatusCode::NOT_ACCEPTABLE, "Not Acceptable", detail).into_response()
+                Problem::of_status(StatusCode::NOT_ACCEPTABLE, detail).into_response()
             }
         };
         Poll::Ready(Ok(write(response, self.uri.path())))
@@ -160,9 +165,5 @@ pub(crate) async fn not_found() -> Problem {
 
 /// No such method on this path.
 pub(crate) async fn method_not_allowed() -> Problem {
-    Problem::new(
-        StatusCode::METHOD_NOT_ALLOWED,
-        "Method Not Allowed",
-        "This path does not support this method",
-    )
+    Problem::of_status(StatusCode::METHOD_NOT_ALLOWED, "This path does not support this method")
 }

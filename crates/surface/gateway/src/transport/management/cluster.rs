@@ -170,9 +170,8 @@ async fn pause_exporting(management: Management, Query(pause): Query<Pause>) -> 
 
 /// Zeebe bans instances; Skep does not.
 async fn ban() -> Problem {
-    Problem::new(
+    Problem::of_status(
         StatusCode::NOT_IMPLEMENTED,
-        "Not Implemented",
         "Skep has no banned instances: an internal error raises an incident on the instance, and the partition \
          keeps processing. Cancel the instance to stop it",
     )

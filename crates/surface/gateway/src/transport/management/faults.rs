@@ -55,9 +55,7 @@ pub(super) async fn guard(management: &Management, request: Request, next: Next)
     if management.has_chaos_token(request.headers()) {
         return next.run(request).await;
     }
-    Problem::new(
-        StatusCode::UNAUTHORIZED,
-        "Unauthorized",
+    Problem::of_status(StatusCode::UNAUTHORIZED,
         "Expected the header 'Authorization: Bearer TOKEN' with the token that the node was started with",
     )
     .into_response()

@@ -39,9 +39,8 @@ pub(super) async fn resource(scope: Scope, PathKey(key): PathKey) -> Result<Json
 pub(super) async fn content(call: Call, PathKey(key): PathKey) -> Result<Response, Problem> {
     let resource = call.run(Op::GetResource, async |scope| scope.resource(key).await).await?;
     if serde_json::from_slice::<&RawValue>(&resource.resource).is_err() {
-        return Err(Problem::new(
+        return Err(Problem::of_status(
             StatusCode::NOT_ACCEPTABLE,
-            "Not Acceptable",
             format!(
                 "Expected a JSON file, but '{}' is not; get it from /v2/resources/{key}/content/binary",
                 resource.resource_name

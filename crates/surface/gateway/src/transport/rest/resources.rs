@@ -59,9 +59,8 @@ async fn deploy(call: Call, request: Request) -> Result<Json, Problem> {
 }
 
 fn not_multipart(_: MultipartRejection) -> Problem {
-    Problem::new(
+    Problem::of_status(
         StatusCode::UNSUPPORTED_MEDIA_TYPE,
-        "Unsupported Media Type",
         "Expected Content-Type multipart/form-data with parts named 'resources'",
     )
 }

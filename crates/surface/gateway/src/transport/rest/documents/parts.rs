@@ -85,9 +85,8 @@ impl Buffered {
     fn parser(&self, request: Request, bytes_max: u64) -> Result<Multipart<'static>, Problem> {
         let kind = request.headers().get(header::CONTENT_TYPE).and_then(|it| it.to_str().ok());
         let boundary = multer::parse_boundary(kind.unwrap_or_default()).map_err(|_| {
-            Problem::new(
+            Problem::of_status(
                 StatusCode::UNSUPPORTED_MEDIA_TYPE,
-                "Unsupported Media Type",
                 "Expected Content-Type multipart/form-data",
             )
         })?;
