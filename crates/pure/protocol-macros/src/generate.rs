@@ -16,11 +16,14 @@ pub(crate) fn item(item: &Item) -> TokenStream {
     }
 }
 
-/// A struct with only its prost codec.
+/// An enumeration, or a struct with only its prost codec.
 pub(crate) fn message(item: &Item) -> TokenStream {
     let Item { attributes, visibility, ident, body } = item;
     let error = |text| syn::Error::new(ident.span(), text).into_compile_error();
-    let Body::Struct(members) = body else { return error("expected a struct") };
+    let members = match body {
+        Body::Struct(members) => members,
+        Body::Enum { repr, variants } => return enumeration(item, repr, variants),
+    };
     let mut declarations = Vec::new();
     for member in members {
         match member {

@@ -57,7 +57,7 @@ pub fn records(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     items.iter().map(generate::item).collect::<proc_macro2::TokenStream>().into()
 }
 
-/// Declares protobuf messages that are no records, such as rows of the state and queries, in the syntax of [`records!`].
+/// Declares protobuf types that are no records, such as state rows and queries, in the syntax of [`records!`].
 ///
 /// A struct derives only `Clone`, `PartialEq` and `prost::Message`. The only option of a field is `enum`.
 #[proc_macro]

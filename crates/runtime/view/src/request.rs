@@ -232,22 +232,20 @@ skep_protocol::messages! {
         /// The error message.
         pub reason: String = 2,
     }
-}
 
-/// The classes of failures, by their remedy.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub enum ProblemKind {
-    /// An operator has to inspect the node.
-    Broken = 0,
-    /// Retry, here or on another replica.
-    Unavailable = 1,
-    /// Narrow the query.
-    TooWide = 2,
-    /// The view is turned off.
-    Off = 3,
-    /// The request has to be changed.
-    Invalid = 4,
+    /// The classes of failures, by their remedy.
+    pub enum ProblemKind: i32 {
+        /// An operator has to inspect the node.
+        Broken = 0,
+        /// Retry, here or on another replica.
+        Unavailable = 1,
+        /// Narrow the query.
+        TooWide = 2,
+        /// The view is turned off.
+        Off = 3,
+        /// The request has to be changed.
+        Invalid = 4,
+    }
 }
 
 impl ViewResponse {

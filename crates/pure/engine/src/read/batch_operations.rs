@@ -9,21 +9,18 @@ use crate::state::{BatchOperation as Stored, BatchState, Rows, State};
 use skep_search::Cell;
 use skep_search::Row;
 
-/// Fields of an operation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum BatchOperationField {
-    BatchOperationKey = 0,
-    OperationType = 1,
-    State = 2,
-    StartDate = 3,
-    EndDate = 4,
-    ActorType = 5,
-    ActorId = 6,
-}
-
 skep_protocol::messages! {
+    /// Fields of an operation.
+    pub enum BatchOperationField: i32 {
+        BatchOperationKey = 0,
+        OperationType = 1,
+        State = 2,
+        StartDate = 3,
+        EndDate = 4,
+        ActorType = 5,
+        ActorId = 6,
+    }
+
     /// An operation, with its items on this partition.
     pub struct BatchOperation {
         /// Its key, the same on all partitions.
@@ -78,12 +75,7 @@ impl Row for BatchOperation {
 }
 
 fn state_name(state: i32) -> &'static str {
-    match BatchState::try_from(state).unwrap_or(BatchState::Active) {
-        BatchState::Active => "ACTIVE",
-        BatchState::Suspended => "SUSPENDED",
-        BatchState::Completed => "COMPLETED",
-        BatchState::Canceled => "CANCELED",
-    }
+    BatchState::try_from(state).unwrap_or(BatchState::Active).name()
 }
 
 impl Entity for BatchOperation {

@@ -11,24 +11,21 @@ use super::spelling::normalize;
 use super::table::{Entity, IndexHint, Searching};
 use crate::state::{Rows, State};
 
-/// Fields of a buffered message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum BufferedMessageField {
-    MessageKey = 0,
-    Name = 1,
-    CorrelationKey = 2,
-    SimilarCorrelationKey = 3,
-    MessageId = 4,
-    BusinessId = 5,
-    PublicationDate = 6,
-    ExpirationDate = 7,
-    IsCorrelated = 8,
-    TenantId = 9,
-}
-
 skep_protocol::messages! {
+    /// Fields of a buffered message.
+    pub enum BufferedMessageField: i32 {
+        MessageKey = 0,
+        Name = 1,
+        CorrelationKey = 2,
+        SimilarCorrelationKey = 3,
+        MessageId = 4,
+        BusinessId = 5,
+        PublicationDate = 6,
+        ExpirationDate = 7,
+        IsCorrelated = 8,
+        TenantId = 9,
+    }
+
     /// A message in the buffer.
     pub struct BufferedMessage {
         /// Its key.

@@ -15,21 +15,18 @@ use super::page::{Draft, Page};
 /// Bytes of a value whose transcoding takes about as long as a look at a row.
 const BYTES_PER_ROW: usize = 256;
 
-/// Fields of a cluster variable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum ClusterVariableField {
-    Name = 0,
-    TenantId = 1,
-    Scope = 2,
-    Value = 3,
-    IsTruncated = 4,
-    Kind = 5,
-    Metadata = 6,
-}
-
 skep_protocol::messages! {
+    /// Fields of a cluster variable.
+    pub enum ClusterVariableField: i32 {
+        Name = 0,
+        TenantId = 1,
+        Scope = 2,
+        Value = 3,
+        IsTruncated = 4,
+        Kind = 5,
+        Metadata = 6,
+    }
+
     /// A cluster variable in a search.
     pub struct ClusterVariable {
         /// Its record, without the value.

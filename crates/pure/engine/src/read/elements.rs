@@ -12,26 +12,23 @@ use crate::state::{ElementInstance, Rows, State};
 use skep_search::Cell;
 use skep_search::Row;
 
-/// Fields of an element instance.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum ElementField {
-    ElementInstanceKey = 0,
-    ProcessInstanceKey = 1,
-    ProcessDefinitionKey = 2,
-    ProcessDefinitionId = 3,
-    StartDate = 4,
-    ElementId = 5,
-    ElementName = 6,
-    ElementType = 7,
-    IncidentKey = 8,
-    HasIncident = 9,
-    ScopeKey = 10,
-    TenantId = 11,
-}
-
 skep_protocol::messages! {
+    /// Fields of an element instance.
+    pub enum ElementField: i32 {
+        ElementInstanceKey = 0,
+        ProcessInstanceKey = 1,
+        ProcessDefinitionKey = 2,
+        ProcessDefinitionId = 3,
+        StartDate = 4,
+        ElementId = 5,
+        ElementName = 6,
+        ElementType = 7,
+        IncidentKey = 8,
+        HasIncident = 9,
+        ScopeKey = 10,
+        TenantId = 11,
+    }
+
     /// An element instance that has not ended. The process itself is none: it has a question of its own.
     pub struct Element {
         /// Its key.

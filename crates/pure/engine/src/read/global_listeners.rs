@@ -8,20 +8,17 @@ use super::access::READ_LISTENER;
 use super::lookup::Lookup;
 use super::page::{Draft, Page};
 
-/// Fields of a listener.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum GlobalListenerField {
-    Id = 0,
-    JobType = 1,
-    AfterNonGlobal = 2,
-    Priority = 3,
-    Retries = 4,
-    EventType = 5,
-}
-
 skep_protocol::messages! {
+    /// Fields of a listener.
+    pub enum GlobalListenerField: i32 {
+        Id = 0,
+        JobType = 1,
+        AfterNonGlobal = 2,
+        Priority = 3,
+        Retries = 4,
+        EventType = 5,
+    }
+
     /// A listener of all processes.
     pub struct GlobalListener {
         /// Its record.

@@ -11,25 +11,22 @@ use crate::state::{Rows, State};
 use skep_search::Cell;
 use skep_search::Row;
 
-/// Fields of an incident.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum IncidentField {
-    IncidentKey = 0,
-    ErrorType = 1,
-    ErrorMessage = 2,
-    ProcessDefinitionId = 3,
-    ProcessDefinitionKey = 4,
-    ProcessInstanceKey = 5,
-    ElementId = 6,
-    ElementInstanceKey = 7,
-    JobKey = 8,
-    TenantId = 9,
-    CreationTime = 10,
-}
-
 skep_protocol::messages! {
+    /// Fields of an incident.
+    pub enum IncidentField: i32 {
+        IncidentKey = 0,
+        ErrorType = 1,
+        ErrorMessage = 2,
+        ProcessDefinitionId = 3,
+        ProcessDefinitionKey = 4,
+        ProcessInstanceKey = 5,
+        ElementId = 6,
+        ElementInstanceKey = 7,
+        JobKey = 8,
+        TenantId = 9,
+        CreationTime = 10,
+    }
+
     /// An incident, with what people want to know besides its record.
     pub struct Incident {
         /// Its key.

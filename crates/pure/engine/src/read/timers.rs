@@ -24,29 +24,26 @@ const BOUNDARY_EVENT: &str = "BOUNDARY_EVENT";
 const EVENT_SUB_PROCESS: &str = "EVENT_SUB_PROCESS";
 const EVENT_BASED_GATEWAY: &str = "EVENT_BASED_GATEWAY";
 
-/// Fields of a timer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum TimerField {
-    DueDate = 0,
-    TimerKey = 1,
-    OriginalDueDate = 2,
-    Repetitions = 3,
-    EventType = 4,
-    TimerType = 5,
-    ElementId = 6,
-    ElementInstanceKey = 7,
-    ProcessInstanceKey = 8,
-    RootProcessInstanceKey = 9,
-    ProcessDefinitionId = 10,
-    ProcessDefinitionKey = 11,
-    IsSuspended = 12,
-    IncidentKey = 13,
-    TenantId = 14,
-}
-
 skep_protocol::messages! {
+    /// Fields of a timer.
+    pub enum TimerField: i32 {
+        DueDate = 0,
+        TimerKey = 1,
+        OriginalDueDate = 2,
+        Repetitions = 3,
+        EventType = 4,
+        TimerType = 5,
+        ElementId = 6,
+        ElementInstanceKey = 7,
+        ProcessInstanceKey = 8,
+        RootProcessInstanceKey = 9,
+        ProcessDefinitionId = 10,
+        ProcessDefinitionKey = 11,
+        IsSuspended = 12,
+        IncidentKey = 13,
+        TenantId = 14,
+    }
+
     /// A timer's event in its model.
     pub struct TimerEvent {
         /// The process id.

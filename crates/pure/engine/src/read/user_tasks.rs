@@ -12,36 +12,33 @@ use crate::state::{ElementInstance, Rows, State, UserTask as Stored, UserTaskSta
 use skep_search::Cell;
 use skep_search::Row;
 
-/// Fields of a user task.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum UserTaskField {
-    UserTaskKey = 0,
-    State = 1,
-    Assignee = 2,
-    Priority = 3,
-    ElementId = 4,
-    Name = 5,
-    CandidateGroup = 6,
-    CandidateUser = 7,
-    TenantId = 8,
-    ProcessDefinitionId = 9,
-    CreationDate = 10,
-    FollowUpDate = 11,
-    DueDate = 12,
-    ProcessDefinitionKey = 13,
-    ProcessInstanceKey = 14,
-    ElementInstanceKey = 15,
-    BusinessId = 16,
-    Tag = 17,
-    /// A variable of the process instance.
-    InstanceVariable = 18,
-    /// A variable of the task's own scope.
-    LocalVariable = 19,
-}
-
 skep_protocol::messages! {
+    /// Fields of a user task.
+    pub enum UserTaskField: i32 {
+        UserTaskKey = 0,
+        State = 1,
+        Assignee = 2,
+        Priority = 3,
+        ElementId = 4,
+        Name = 5,
+        CandidateGroup = 6,
+        CandidateUser = 7,
+        TenantId = 8,
+        ProcessDefinitionId = 9,
+        CreationDate = 10,
+        FollowUpDate = 11,
+        DueDate = 12,
+        ProcessDefinitionKey = 13,
+        ProcessInstanceKey = 14,
+        ElementInstanceKey = 15,
+        BusinessId = 16,
+        Tag = 17,
+        /// A variable of the process instance.
+        InstanceVariable = 18,
+        /// A variable of the task's own scope.
+        LocalVariable = 19,
+    }
+
     /// A user task that is not done.
     pub struct UserTask {
         /// Its key.

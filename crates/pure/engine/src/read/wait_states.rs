@@ -16,21 +16,18 @@ use super::walk::Walk;
 use crate::model::types;
 use crate::state::{ElementInstance, Rows, State};
 
-/// Fields of a wait.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum WaitStateField {
-    ElementInstanceKey = 0,
-    Number = 1,
-    ProcessInstanceKey = 2,
-    RootProcessInstanceKey = 3,
-    ElementId = 4,
-    ElementType = 5,
-    Kind = 6,
-}
-
 skep_protocol::messages! {
+    /// Fields of a wait.
+    pub enum WaitStateField: i32 {
+        ElementInstanceKey = 0,
+        Number = 1,
+        ProcessInstanceKey = 2,
+        RootProcessInstanceKey = 3,
+        ElementId = 4,
+        ElementType = 5,
+        Kind = 6,
+    }
+
     /// One thing that an element instance waits for.
     pub struct WaitState {
         /// The element instance.

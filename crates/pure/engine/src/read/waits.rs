@@ -4,46 +4,27 @@ use skep_protocol::{JobKind, Key, ListenerEvent, NO_KEY};
 
 use crate::state::{Rows, State};
 
-/// The kind of a wait state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub enum WaitKind {
-    /// Something that this version does not know.
-    Unknown = 0,
-    /// A worker that completes a job.
-    Job = 1,
-    /// A message.
-    Message = 2,
-    /// A person who completes a user task.
-    UserTask = 3,
-    /// A point in time.
-    Timer = 4,
-    /// A signal.
-    Signal = 5,
-    /// A condition that becomes true: that of an event, or the tokens that a joining gateway needs.
-    Condition = 6,
-    /// The end of a called process instance.
-    Process = 7,
-}
-
-impl WaitKind {
-    /// The name that clients see. Those that a process instance waits for are only shown by Skep's own API.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Job => "JOB",
-            Self::Message => "MESSAGE",
-            Self::UserTask => "USER_TASK",
-            Self::Timer => "TIMER",
-            Self::Signal => "SIGNAL",
-            Self::Condition => "CONDITION",
-            Self::Process => "PROCESS",
-            Self::Unknown => "UNKNOWN",
-        }
-    }
-}
-
 skep_protocol::messages! {
+    /// The kind of a wait state.
+    pub enum WaitKind: i32 {
+        /// Something that this version does not know.
+        Unknown = 0,
+        /// A worker that completes a job.
+        Job = 1,
+        /// A message.
+        Message = 2,
+        /// A person who completes a user task.
+        UserTask = 3,
+        /// A point in time.
+        Timer = 4,
+        /// A signal.
+        Signal = 5,
+        /// A condition that becomes true: that of an event, or the tokens that a joining gateway needs.
+        Condition = 6,
+        /// The end of a called process instance. Only Skep's own API shows it.
+        Process = 7,
+    }
+
     /// Something that an element instance waits for: that it can go on, or that an event at it happens.
     pub struct Wait {
         /// The kind of wait state.

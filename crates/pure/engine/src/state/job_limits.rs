@@ -17,15 +17,15 @@ pub(crate) type PoolKey = (TenantName, String, String);
 /// (pool, process id, priority from high to low, job).
 pub(crate) type HeldKey = (PoolKey, String, i64, Key);
 
-/// How far a partition has applied the revision of a limit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
-#[repr(i32)]
-pub(crate) enum LimitPhase {
-    Enforced = 0,
-    /// The jobs from before the revision are sorted into its pools, or released. None is activated meanwhile.
-    Reindexing = 1,
-    /// The pools are reported to partition 1 for the first time.
-    Reporting = 2,
+skep_protocol::messages! {
+    /// How far a partition has applied the revision of a limit.
+    pub(crate) enum LimitPhase: i32 {
+        Enforced = 0,
+        /// The jobs from before the revision are sorted into its pools, or released. None is activated meanwhile.
+        Reindexing = 1,
+        /// The pools are reported to partition 1 for the first time.
+        Reporting = 2,
+    }
 }
 
 /// A limit. A deleted one stays until its held jobs are released.
@@ -68,16 +68,14 @@ fn is_deferred(revoked_ms: i64, now_ms: i64) -> bool {
     (0..UNSERVED_PROCESS_DEFERRAL_MS).contains(&now_ms.saturating_sub(revoked_ms))
 }
 
-/// The stage under which a job is counted in its pool.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
-#[repr(i32)]
-pub(crate) enum JobStage {
-    Held = 0,
-    Admitted = 1,
-    Active = 2,
-}
-
 skep_protocol::messages! {
+    /// The stage under which a job is counted in its pool.
+    pub(crate) enum JobStage: i32 {
+        Held = 0,
+        Admitted = 1,
+        Active = 2,
+    }
+
     /// The place of a job in a pool. It outlasts a change of the limit or a migration, until the job changes its state.
     pub(crate) struct LimitedJob {
         name: TenantName = 1,

@@ -29,23 +29,19 @@ skep_protocol::messages! {
         /// `key_counter` at that time.
         pub(crate) restored_key_counter: u64 = 15,
     }
-}
 
-/// Lifecycle state of an element instance.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub(crate) enum Lifecycle {
-    /// Enters: input mappings, subscriptions, job.
-    Activating = 0,
-    /// Waits, or has children.
-    Activated = 1,
-    /// Leaves: output mappings.
-    Completing = 2,
-    /// Is ended from outside.
-    Terminating = 3,
-}
+    /// Lifecycle state of an element instance.
+    pub(crate) enum Lifecycle: i32 {
+        /// Enters: input mappings, subscriptions, job.
+        Activating = 0,
+        /// Waits, or has children.
+        Activated = 1,
+        /// Leaves: output mappings.
+        Completing = 2,
+        /// Is ended from outside.
+        Terminating = 3,
+    }
 
-skep_protocol::messages! {
     /// An element instance.
     pub(crate) struct ElementInstance {
         pub(crate) record: Shared<ProcessInstanceRecord> = 1,
@@ -77,23 +73,19 @@ skep_protocol::messages! {
         /// How many have completed.
         pub(crate) completed: u32 = 2,
     }
-}
 
-/// How far an operation on many process instances is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub(crate) enum BatchState {
-    /// It goes on.
-    Active = 0,
-    /// Somebody paused it.
-    Suspended = 1,
-    /// All items had their turn.
-    Completed = 2,
-    /// Somebody ended it.
-    Canceled = 3,
-}
+    /// How far an operation on many process instances is.
+    pub(crate) enum BatchState: i32 {
+        /// It goes on.
+        Active = 0,
+        /// Somebody paused it.
+        Suspended = 1,
+        /// All items had their turn.
+        Completed = 2,
+        /// Somebody ended it.
+        Canceled = 3,
+    }
 
-skep_protocol::messages! {
     /// An operation on many process instances; the items are those of this partition.
     pub(crate) struct BatchOperation {
         pub(crate) record: BatchOperationRecord = 1,
@@ -135,29 +127,25 @@ skep_protocol::messages! {
         /// When it had its turn, epoch milliseconds; 0 when it has not had one.
         pub(crate) processed_ms: i64 = 2,
     }
-}
 
-/// How far a user task is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub(crate) enum UserTaskState {
-    /// Its creating listeners run.
-    Creating = 0,
-    /// Somebody can do it.
-    Created = 1,
-    /// Its assigning listeners run.
-    Assigning = 2,
-    /// The same for somebody who claims it.
-    Claiming = 3,
-    /// Its updating listeners run.
-    Updating = 4,
-    /// Its completing listeners run.
-    Completing = 5,
-    /// Its canceling listeners run.
-    Canceling = 6,
-}
+    /// How far a user task is.
+    pub(crate) enum UserTaskState: i32 {
+        /// Its creating listeners run.
+        Creating = 0,
+        /// Somebody can do it.
+        Created = 1,
+        /// Its assigning listeners run.
+        Assigning = 2,
+        /// The same for somebody who claims it.
+        Claiming = 3,
+        /// Its updating listeners run.
+        Updating = 4,
+        /// Its completing listeners run.
+        Completing = 5,
+        /// Its canceling listeners run.
+        Canceling = 6,
+    }
 
-skep_protocol::messages! {
     /// A user task.
     pub(crate) struct UserTask {
         pub(crate) record: UserTaskRecord = 1,
@@ -218,23 +206,19 @@ skep_protocol::messages! {
         /// MessagePack.
         pub(crate) value: Bytes = 2,
     }
-}
 
-/// State of a job.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub(crate) enum JobState {
-    /// Waits for a worker.
-    Activatable = 0,
-    /// A worker holds it.
-    Activated = 1,
-    /// Failed without retries, or waits for the end of its back-off.
-    Failed = 2,
-    /// Threw an error that nobody caught.
-    ErrorThrown = 3,
-}
+    /// State of a job.
+    pub(crate) enum JobState: i32 {
+        /// Waits for a worker.
+        Activatable = 0,
+        /// A worker holds it.
+        Activated = 1,
+        /// Failed without retries, or waits for the end of its back-off.
+        Failed = 2,
+        /// Threw an error that nobody caught.
+        ErrorThrown = 3,
+    }
 
-skep_protocol::messages! {
     /// A job.
     pub(crate) struct Job {
         pub(crate) record: JobRecord = 1,
@@ -317,21 +301,17 @@ skep_protocol::messages! {
         pub(crate) variables: Bytes = 2,
         pub(crate) sequence: u64 = 3,
     }
-}
 
-/// State of a subscription on the instance's side.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub(crate) enum SubscriptionState {
-    /// Asked for, not confirmed.
-    Opening = 0,
-    /// Confirmed.
-    Open = 1,
-    /// Asked to close, not confirmed.
-    Closing = 2,
-}
+    /// State of a subscription on the instance's side.
+    pub(crate) enum SubscriptionState: i32 {
+        /// Asked for, not confirmed.
+        Opening = 0,
+        /// Confirmed.
+        Open = 1,
+        /// Asked to close, not confirmed.
+        Closing = 2,
+    }
 
-skep_protocol::messages! {
     /// A subscription on the instance's side.
     pub(crate) struct ProcessMessageSubscription {
         pub(crate) record: Shared<ProcessMessageSubscriptionRecord> = 1,

@@ -215,16 +215,16 @@ pub enum Format {
     Objects,
 }
 
-/// How long values are returned.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub enum Values {
-    /// Truncated, with the field `isTruncated`.
-    Cut = 0,
-    /// Complete, with the field `isTruncated`.
-    Whole = 1,
-    /// Complete, without that field: the response for a single row.
-    Alone = 2,
+skep_protocol::messages! {
+    /// How long values are returned.
+    pub enum Values: i32 {
+        /// Truncated, with the field `isTruncated`.
+        Cut = 0,
+        /// Complete, with the field `isTruncated`.
+        Whole = 1,
+        /// Complete, without that field: the response for a single row.
+        Alone = 2,
+    }
 }
 
 /// Strings as a JSON array.

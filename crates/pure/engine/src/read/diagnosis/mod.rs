@@ -17,53 +17,51 @@ use super::buffered_messages::BufferedMessage;
 use super::lookup::Lookup;
 use crate::limits::REASON_EXAMPLES_MAX;
 
-/// How a subscription or a start event relates to a message. An explanation lists its reasons in this order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub enum ReasonCode {
-    /// A code of a later release.
-    Unknown = 0,
-    /// It was correlated to a suspended instance. The gateway finds this in the history.
-    InstanceSuspended = 1,
-    /// A process has taken it. The gateway adds this.
-    Correlated = 2,
-    /// It is in flight to an instance.
-    Delivering = 3,
-    /// It is in the backlog of a subscription.
-    Queued = 4,
-    /// A subscription matches, but has not reached the message's partition yet.
-    SubscriptionOpening = 5,
-    /// A subscription matches, and was not offered the message.
-    NotDelivered = 6,
-    /// A subscription matches, but its process has taken the message before.
-    AlreadyCorrelated = 7,
-    /// A subscription has another business id.
-    BusinessIdMismatch = 8,
-    /// A start event waits for the end of the instance that has the correlation key.
-    StartBlockedByCorrelationKey = 9,
-    /// A start event waits for the end of the instance that has the business id.
-    StartBlockedByBusinessId = 10,
-    /// A start event waits for the response of the partition that decides about the business id.
-    StartPending = 11,
-    /// A start event did not take the message when it was published.
-    StartEventMissed = 12,
-    /// A subscription has another spelling of the correlation key.
-    SimilarCorrelationKey = 13,
-    /// A subscription or start event has another spelling of the name.
-    SimilarName = 14,
-    /// A subscription or start event matches in another tenant.
-    OtherTenant = 15,
-    /// A matching subscription was closed earlier. The gateway finds this in the history.
-    SubscriptionClosed = 16,
-    /// A subscription has the correlation key and another name.
-    OtherName = 17,
-    /// A subscription has the name and another correlation key.
-    OtherCorrelationKey = 18,
-    /// Nothing has the name. The gateway adds this.
-    NoSubscription = 19,
-}
-
 skep_protocol::messages! {
+    /// How a subscription or a start event relates to a message. An explanation lists its reasons in this order.
+    pub enum ReasonCode: i32 {
+        /// A code of a later release.
+        Unknown = 0,
+        /// It was correlated to a suspended instance. The gateway finds this in the history.
+        InstanceSuspended = 1,
+        /// A process has taken it. The gateway adds this.
+        Correlated = 2,
+        /// It is in flight to an instance.
+        Delivering = 3,
+        /// It is in the backlog of a subscription.
+        Queued = 4,
+        /// A subscription matches, but has not reached the message's partition yet.
+        SubscriptionOpening = 5,
+        /// A subscription matches, and was not offered the message.
+        NotDelivered = 6,
+        /// A subscription matches, but its process has taken the message before.
+        AlreadyCorrelated = 7,
+        /// A subscription has another business id.
+        BusinessIdMismatch = 8,
+        /// A start event waits for the end of the instance that has the correlation key.
+        StartBlockedByCorrelationKey = 9,
+        /// A start event waits for the end of the instance that has the business id.
+        StartBlockedByBusinessId = 10,
+        /// A start event waits for the response of the partition that decides about the business id.
+        StartPending = 11,
+        /// A start event did not take the message when it was published.
+        StartEventMissed = 12,
+        /// A subscription has another spelling of the correlation key.
+        SimilarCorrelationKey = 13,
+        /// A subscription or start event has another spelling of the name.
+        SimilarName = 14,
+        /// A subscription or start event matches in another tenant.
+        OtherTenant = 15,
+        /// A matching subscription was closed earlier. The gateway finds this in the history.
+        SubscriptionClosed = 16,
+        /// A subscription has the correlation key and another name.
+        OtherName = 17,
+        /// A subscription has the name and another correlation key.
+        OtherCorrelationKey = 18,
+        /// Nothing has the name. The gateway adds this.
+        NoSubscription = 19,
+    }
+
     /// A subscription or start event that a reason is about. Fields that do not apply are empty.
     pub struct Recipient {
         /// The process id.

@@ -18,27 +18,25 @@ use super::lookup::Lookup;
 use crate::limits::{EXPORT_SCANNED_MAX, FOUND_BYTES_MAX, FOUND_ROWS_MAX};
 use crate::state::{DefinitionKind, Rows, State, TableValue, TenantName, next_deployment};
 
-/// What an [`ExportQuery`] returns.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub enum ExportKind {
-    /// The hierarchies whose roots follow `key`; only those of the process `name`, unless that is empty.
-    Hierarchies = 0,
-    /// The deployments that follow `key`.
-    Deployments = 1,
-    /// The root keys of those `source_keys` that were imported from the source `name`.
-    ImportedKeys = 2,
-    /// The imported hierarchy with the root `key`, under the keys of its source. Nothing if it has ended.
-    Imported = 3,
-    /// The keys of the roots that follow `key`, were imported from the source `name`, and wait for its resumption.
-    Suspended = 4,
-    /// The buffered messages that follow `key`.
-    Messages = 5,
-    /// The holds of the process definitions that follow `key`.
-    Holds = 6,
-}
-
 skep_protocol::messages! {
+    /// What an [`ExportQuery`] returns.
+    pub enum ExportKind: i32 {
+        /// The hierarchies whose roots follow `key`; only those of the process `name`, unless that is empty.
+        Hierarchies = 0,
+        /// The deployments that follow `key`.
+        Deployments = 1,
+        /// The root keys of those `source_keys` that were imported from the source `name`.
+        ImportedKeys = 2,
+        /// The imported hierarchy with the root `key`, under the keys of its source. Nothing if it has ended.
+        Imported = 3,
+        /// The keys of the roots that follow `key`, were imported from the source `name`, and wait for its resumption.
+        Suspended = 4,
+        /// The buffered messages that follow `key`.
+        Messages = 5,
+        /// The holds of the process definitions that follow `key`.
+        Holds = 6,
+    }
+
     /// A query of one tenant. It has no access rule: the gateway checks the caller's permissions on all resources.
     pub struct ExportQuery {
         /// What it returns.

@@ -213,7 +213,7 @@ fn reason(reason: &Reason, message: &MessageRecord) -> MessageReason {
         differences: it.differences.clone(),
     };
     MessageReason {
-        code: wording::name(reason.code()).to_owned(),
+        code: reason.code().name().to_owned(),
         description: wording::describe(reason, message),
         count: saturate(reason.count),
         examples: reason.examples.iter().map(example).collect(),

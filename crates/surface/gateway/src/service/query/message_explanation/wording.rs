@@ -1,34 +1,9 @@
-//! The names and descriptions of reasons. Names and keys are quoted with escapes, so that whitespace is visible.
+//! The descriptions of reasons. Names and keys are quoted with escapes, so that whitespace is visible.
 
 use skep_broker_api::read::{Reason, ReasonCode as Code, Recipient};
 use skep_protocol::{MessageRecord, NO_KEY, tenant_or_default};
 
 use crate::service::validate::excerpt;
-
-pub(super) fn name(code: Code) -> &'static str {
-    match code {
-        Code::Unknown => "UNKNOWN",
-        Code::InstanceSuspended => "INSTANCE_SUSPENDED",
-        Code::Correlated => "CORRELATED",
-        Code::Delivering => "DELIVERING",
-        Code::Queued => "QUEUED",
-        Code::SubscriptionOpening => "SUBSCRIPTION_OPENING",
-        Code::NotDelivered => "NOT_DELIVERED",
-        Code::AlreadyCorrelated => "ALREADY_CORRELATED",
-        Code::BusinessIdMismatch => "BUSINESS_ID_MISMATCH",
-        Code::StartBlockedByCorrelationKey => "START_BLOCKED_BY_CORRELATION_KEY",
-        Code::StartBlockedByBusinessId => "START_BLOCKED_BY_BUSINESS_ID",
-        Code::StartPending => "START_PENDING",
-        Code::StartEventMissed => "START_EVENT_MISSED",
-        Code::SimilarCorrelationKey => "SIMILAR_CORRELATION_KEY",
-        Code::SimilarName => "SIMILAR_NAME",
-        Code::OtherTenant => "OTHER_TENANT",
-        Code::SubscriptionClosed => "SUBSCRIPTION_CLOSED",
-        Code::OtherName => "OTHER_NAME",
-        Code::OtherCorrelationKey => "OTHER_CORRELATION_KEY",
-        Code::NoSubscription => "NO_SUBSCRIPTION",
-    }
-}
 
 /// Whether it is about a subscription or start event with the message's tenant, name and correlation key.
 pub(super) fn is_of_match(code: Code) -> bool {
