@@ -19,7 +19,7 @@ import { KEYS, useKeys } from "./keys.ts";
 import { Navigation, PLACES, placesOf } from "./navigation.tsx";
 import { Dialog } from "./parts/dialog.tsx";
 import { lazy } from "./parts/lazy.tsx";
-import { Nothing, Pairs } from "./parts/small.tsx";
+import { Button, Nothing, Pairs } from "./parts/small.tsx";
 import { useZone, ZoneSwitch } from "./parts/zone.tsx";
 import { SearchField } from "./search/field.tsx";
 
@@ -188,15 +188,14 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
         </span>
       )}
       <ZoneSwitch />
-      <button
-        type="button"
+      <Button
         class="bare shortcuts"
         aria-label="Keyboard shortcuts"
         title="Keyboard shortcuts (?)"
         onClick={onKeys}
       >
         ?
-      </button>
+      </Button>
       <CurrentUser />
     </header>
   );
@@ -226,9 +225,7 @@ function Caught({ children }: { children: ComponentChildren }) {
   return (
     <div class="nothing" role="alert">
       <p>This page failed to render: {String((error as Error).message ?? error)}</p>
-      <button type="button" onClick={reset}>
-        Try again
-      </button>
+      <Button onClick={reset}>Try again</Button>
     </div>
   );
 }

@@ -1,6 +1,7 @@
 /** The current user in the header, and the warning about a server without authentication. */
 import { useState } from "preact/hooks";
 import { Icon } from "../parts/icon.tsx";
+import { Button } from "../parts/small.tsx";
 import { useAccess } from "./context.ts";
 import { Logout } from "./logout.tsx";
 
@@ -11,9 +12,7 @@ export function CurrentUser() {
   return (
     <div class="row user">
       <b title={`Logged in as ${user.id}`}>{user.id}</b>
-      <button type="button" onClick={() => setIsLeaving(true)}>
-        Log out
-      </button>
+      <Button onClick={() => setIsLeaving(true)}>Log out</Button>
       {isLeaving && <Logout onCancel={() => setIsLeaving(false)} />}
     </div>
   );

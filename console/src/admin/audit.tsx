@@ -12,7 +12,7 @@ import { Dialog } from "../parts/dialog.tsx";
 import { enumOptions, FilterBar, SelectFilter, TextFilter, TimeFilter } from "../parts/filter.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading, Pairs, Time } from "../parts/small.tsx";
+import { Button, Failed, Loading, Pairs, Time } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { AUDIT_FIELDS, auditSearch } from "./audit-filter.ts";
 import { cell } from "./list.tsx";
@@ -78,9 +78,9 @@ export function AuditLog() {
         )}
         <TenantFilter />
         <span class="end row">
-          <button type="button" disabled={found.isFetching} onClick={() => found.refetch()}>
+          <Button disabled={found.isFetching} onClick={() => found.refetch()}>
             Refresh
-          </button>
+          </Button>
           <Csv list="audit-logs" search={search} />
         </span>
       </FilterBar>

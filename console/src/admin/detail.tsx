@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
 import { call, get } from "../api/client.ts";
-import { Failed, LoadingOrFailed, Pairs } from "../parts/small.tsx";
+import { Button, Failed, LoadingOrFailed, Pairs } from "../parts/small.tsx";
 import { apiPath, canChange } from "./api.ts";
 import { applicable, ENTITIES, type Entity, OWNERS, type Row, textOf } from "./entities.ts";
 import { EntityDialog, FormDialog } from "./form.tsx";
@@ -42,20 +42,14 @@ export function EntityDetail({ entity, id }: { entity: Entity; id: string }) {
             </span>
           )}
           <span class="end row">
-            {canUpdate && (
-              <button type="button" onClick={() => setDialog("edit")}>
-                Edit
-              </button>
-            )}
+            {canUpdate && <Button onClick={() => setDialog("edit")}>Edit</Button>}
             {canUpdate && entity.fields.some((it) => it.type === "password") && (
-              <button type="button" onClick={() => setDialog("password")}>
-                Change password
-              </button>
+              <Button onClick={() => setDialog("password")}>Change password</Button>
             )}
             {canChange(access, entity, row, "DELETE") && (
-              <button type="button" class="danger" onClick={() => setDialog("delete")}>
+              <Button class="danger" onClick={() => setDialog("delete")}>
                 Delete
-              </button>
+              </Button>
             )}
           </span>
         </header>

@@ -7,7 +7,7 @@ import { isPartial, type Search, usePaged } from "../api/paging.ts";
 import { Empty } from "../cluster/health.tsx";
 import { count } from "../format.ts";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading } from "../parts/small.tsx";
+import { Button, Failed, Loading } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { apiPath, idOf, pageOf, SEARCHED_MAX, searchOf, useMatches } from "./api.ts";
 import { type Entity, type Row, textOf } from "./entities.ts";
@@ -109,9 +109,9 @@ export function EntityList({ entity, preset }: { entity: Entity; preset?: Row })
         parameter="find"
       >
         {canCreate && (
-          <button type="button" class={preset ? "" : "main"} onClick={() => setIsCreating(true)}>
+          <Button class={preset ? "" : "main"} onClick={() => setIsCreating(true)}>
             Create {entity.singular}
-          </button>
+          </Button>
         )}
       </SearchableList>
       {isCreating && (

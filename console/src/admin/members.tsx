@@ -2,6 +2,7 @@
 import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { call } from "../api/client.ts";
+import { Button } from "../parts/small.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
 import { apiPath, pageOf, searchOf } from "./api.ts";
@@ -75,14 +76,13 @@ function MemberList({ entity, id, type }: Props & { type: MemberType }) {
     title: "Actions",
     kind: "number",
     cell: (row) => (
-      <button
-        type="button"
+      <Button
         class="bare"
         aria-label={`Remove ${keyOf(row)}`}
         onClick={() => setRemoved(keyOf(row))}
       >
         Remove
-      </button>
+      </Button>
     ),
   };
   const owner = `${entity.singular} ${id}`;
@@ -96,11 +96,7 @@ function MemberList({ entity, id, type }: Props & { type: MemberType }) {
         keyOf={keyOf}
         parameter="member"
       >
-        {canUpdate && (
-          <button type="button" onClick={() => setIsAdding(true)}>
-            Add {type.singular}
-          </button>
-        )}
+        {canUpdate && <Button onClick={() => setIsAdding(true)}>Add {type.singular}</Button>}
       </SearchableList>
       {isAdding && (
         <FormDialog

@@ -6,7 +6,7 @@ import { count } from "../format.ts";
 import { nameOf } from "../model/elements.ts";
 import type { Model } from "../model/model.ts";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading, Nothing, Pairs } from "../parts/small.tsx";
+import { Button, Failed, Loading, Nothing, Pairs } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { Conversation, tokensText } from "./conversation.tsx";
 import type { AgentInstance } from "./history.ts";
@@ -70,9 +70,9 @@ function Agent({ agent, name, isFirst }: { agent: AgentInstance; name: string; i
       <div class="row">
         <h3>{name}</h3>
         <State state={agent.status} />
-        <button type="button" class="end" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
+        <Button class="end" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
           {isOpen ? "Hide" : "Show"} conversation
-        </button>
+        </Button>
       </div>
       <Pairs of={Object.entries(facts)} />
       {isOpen && <Conversation agent={agent} />}

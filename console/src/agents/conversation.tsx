@@ -9,7 +9,7 @@ import { count, duration, many } from "../format.ts";
 import { NO_SELECTION } from "../instance/selection.ts";
 import { pretty } from "../json.ts";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading, Time } from "../parts/small.tsx";
+import { Button, Failed, Loading, Time } from "../parts/small.tsx";
 import {
   type AgentInstance,
   type Block,
@@ -174,9 +174,7 @@ function Text({ text, isCode = false }: { text: string; isCode?: boolean }) {
     <div class={isCode ? "said value" : "said"} dir="auto">
       {isCut ? `${text.slice(0, PREVIEW_CHARS)}… ` : text}
       {isCut && (
-        <button type="button" onClick={() => setIsWhole(true)}>
-          Show all {count(text.length)} characters
-        </button>
+        <Button onClick={() => setIsWhole(true)}>Show all {count(text.length)} characters</Button>
       )}
     </div>
   );

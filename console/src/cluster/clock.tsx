@@ -5,6 +5,7 @@ import { get, post } from "../api/client.ts";
 import type { Session } from "../api/schema.ts";
 import { fullMoment } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
+import { Button } from "../parts/small.tsx";
 
 const POLL_MS = 3_000;
 
@@ -33,9 +34,9 @@ export function ClockBanner() {
         <>The server's clock was moved, and shows {now}.</>
       )}{" "}
       {access.can("SYSTEM:UPDATE") && (
-        <button type="button" disabled={reset.isPending} onClick={() => reset.mutate()}>
+        <Button disabled={reset.isPending} onClick={() => reset.mutate()}>
           Return to real time
-        </button>
+        </Button>
       )}{" "}
       {reset.error?.message}
     </p>

@@ -1,6 +1,6 @@
 /** The error of an attempt to save. For a conflict, it shows the values and lets the user choose. */
 import { pretty } from "../json.ts";
-import { Failed } from "../parts/small.tsx";
+import { Button, Failed } from "../parts/small.tsx";
 import {
   type Change,
   ChangedError,
@@ -43,12 +43,12 @@ export function SaveError({ error, action, onResolve }: Props) {
         <Versions key={it.name} of={it} label={`Conflict in ${it.name}`} />
       ))}
       <div class="row">
-        <button type="button" onClick={() => onResolve({ keep: "current", conflicts })}>
+        <Button onClick={() => onResolve({ keep: "current", conflicts })}>
           {action} with the current values
-        </button>
-        <button type="button" class="danger" onClick={() => onResolve({ keep: "mine", conflicts })}>
+        </Button>
+        <Button class="danger" onClick={() => onResolve({ keep: "mine", conflicts })}>
           {action} with my values
-        </button>
+        </Button>
       </div>
     </div>
   );

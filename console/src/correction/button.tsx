@@ -2,6 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useAccess } from "../access/context.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
+import { Button } from "../parts/small.tsx";
 import { type Correctable, openCorrection } from "./host.tsx";
 
 type Props = Correctable & { class?: string; children: ComponentChildren };
@@ -13,8 +14,8 @@ export function CorrectionButton({ class: style, children, ...props }: Props) {
   if (!mayRead || ![ACTIONS.migrate, ACTIONS.move].every((it) => isOffered(access, it, process)))
     return null;
   return (
-    <button type="button" class={style} onClick={() => openCorrection(props)}>
+    <Button class={style} onClick={() => openCorrection(props)}>
       {children}
-    </button>
+    </Button>
   );
 }

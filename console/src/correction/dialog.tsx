@@ -6,7 +6,7 @@ import { count, many } from "../format.ts";
 import { labelsOf, nameOf } from "../model/elements.ts";
 import { Dialog, DialogFooter } from "../parts/dialog.tsx";
 import { SelectField } from "../parts/form.tsx";
-import { Failed, Loading, Nothing } from "../parts/small.tsx";
+import { Button, Failed, Loading, Nothing } from "../parts/small.tsx";
 import { latestProcess } from "../processes/latest.ts";
 import {
   type Candidates,
@@ -143,9 +143,7 @@ function Plan({
       <div class="row" role="status">
         <progress aria-label="Progress" max={run.variables.length} value={progress} />
         {count(progress)} of {count(run.variables.length)}. Keep this dialog open.
-        <button type="button" onClick={() => stop.current.abort()}>
-          Stop
-        </button>
+        <Button onClick={() => stop.current.abort()}>Stop</Button>
       </div>
     );
   }
@@ -183,14 +181,12 @@ function Plan({
       )}
       <DialogFooter cancel="Close" onCancel={onClose}>
         {chosen.length > 1 && (
-          <button type="button" onClick={() => run.mutate(chosen.slice(0, 1))}>
-            Try with one
-          </button>
+          <Button onClick={() => run.mutate(chosen.slice(0, 1))}>Try with one</Button>
         )}
         {chosen.length > 0 && (
-          <button type="button" class="main" onClick={() => run.mutate(chosen)}>
+          <Button class="main" onClick={() => run.mutate(chosen)}>
             {verb} {count(chosen.length)} again
-          </button>
+          </Button>
         )}
       </DialogFooter>
     </>

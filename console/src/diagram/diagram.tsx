@@ -4,7 +4,7 @@
  */
 import type { ComponentChildren, RefObject } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { Loading } from "../parts/small.tsx";
+import { Button, Loading } from "../parts/small.tsx";
 import type { ElementBadge } from "./badges.ts";
 import { type Drawn, draw } from "./draw.ts";
 import { contentHeight } from "./geometry.ts";
@@ -99,15 +99,14 @@ export function Diagram(props: Props) {
   );
 
   const control = (text: string, title: string, action: () => unknown) => (
-    <button
-      type="button"
+    <Button
       class="bare"
       title={title}
       aria-label={text.length === 1 ? title : undefined}
       onClick={action}
     >
       {text}
-    </button>
+    </Button>
   );
   return (
     <section class="diagram" aria-label={label} ref={frame}>

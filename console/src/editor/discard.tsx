@@ -1,6 +1,7 @@
 /** Deletes a draft after a confirmation. */
 import { useState } from "preact/hooks";
 import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
+import { Button } from "../parts/small.tsx";
 import { type Draft, resourceName } from "./draft.ts";
 import { useDraftStore } from "./use-draft.ts";
 
@@ -14,9 +15,7 @@ export function DiscardButton({ draft, onDiscarded }: { draft: Draft; onDiscarde
   };
   return (
     <>
-      <button type="button" onClick={() => setIsAsking(true)}>
-        Discard
-      </button>
+      <Button onClick={() => setIsAsking(true)}>Discard</Button>
       {isAsking && (
         <Dialog title={`Discard the draft of ${resourceName(draft)}`} onClose={close}>
           <div class="stack">

@@ -5,7 +5,7 @@ import { post } from "../api/client.ts";
 import type { LintReport } from "../api/schema.ts";
 import { count, many } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
-import { Failed } from "../parts/small.tsx";
+import { Button, Failed } from "../parts/small.tsx";
 import { type Draft, declaringUtf8, resourceName } from "./draft.ts";
 import type { Finding } from "./modeler.ts";
 
@@ -72,18 +72,16 @@ export function Findings({ lint: { report, error, isStale, retry }, cannotOpen, 
         {report?.omitted ? `, and ${count(report.omitted)} more that are not listed` : ""}
       </p>
       <Failed error={error}>
-        <button type="button" onClick={retry}>
-          Validate again
-        </button>
+        <Button onClick={retry}>Validate again</Button>
       </Failed>
       <ul class="plain">
         {findings.map((it, at) => (
           <li key={at} class={it.severity === "error" ? "bad" : "warned"}>
-            <button type="button" class="bare" onClick={() => onReveal(it)}>
+            <Button class="bare" onClick={() => onReveal(it)}>
               <Icon name="incident" /> {it.severity === "error" ? "Error" : "Warning"} in{" "}
               {it.elementName ?? it.elementId ?? "the file"}
               {it.line !== null && `, line ${it.line}`}
-            </button>{" "}
+            </Button>{" "}
             {it.message}
           </li>
         ))}

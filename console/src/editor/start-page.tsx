@@ -2,7 +2,7 @@
 import { useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { address, go } from "../address.ts";
-import { Failed, Nothing, Time } from "../parts/small.tsx";
+import { Button, Failed, Nothing, Time } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { DiscardButton } from "./discard.tsx";
 import { type Draft, KINDS, resourceName } from "./draft.ts";
@@ -45,9 +45,7 @@ export function StartPage() {
             New {title}
           </a>
         ))}
-        <button type="button" onClick={() => chooser.current?.click()}>
-          Open a file
-        </button>
+        <Button onClick={() => chooser.current?.click()}>Open a file</Button>
         <input
           ref={chooser}
           type="file"

@@ -5,6 +5,7 @@ import { TenantLabel } from "../access/tenants.tsx";
 import { address, go, usePlace } from "../address.ts";
 import type { Deployment } from "../api/schema.ts";
 import { CorrectionButton } from "../correction/button.tsx";
+import { Button } from "../parts/small.tsx";
 import { DeployDialog } from "../processes/deploy-dialog.tsx";
 import { DiscardButton } from "./discard.tsx";
 import { type Base, type Draft, fileOf, KINDS } from "./draft.ts";
@@ -90,24 +91,22 @@ export function Workspace({ initial, onMove }: Props) {
         <span class="quiet">{statusOf(draft, storageFault)}</span>
         {base && <TenantLabel of={base} />}
         <span class="end row">
-          <button type="button" aria-pressed={showsSource} onClick={() => show(!showsSource)}>
+          <Button aria-pressed={showsSource} onClick={() => show(!showsSource)}>
             Source
-          </button>
-          <button type="button" disabled={!modeler} onClick={() => modeler?.commands().undo()}>
+          </Button>
+          <Button disabled={!modeler} onClick={() => modeler?.commands().undo()}>
             Undo
-          </button>
-          <button type="button" disabled={!modeler} onClick={() => modeler?.commands().redo()}>
+          </Button>
+          <Button disabled={!modeler} onClick={() => modeler?.commands().redo()}>
             Redo
-          </button>
+          </Button>
           {draft.editedAt !== undefined && (
             <DiscardButton draft={draft} onDiscarded={() => go(address(["editor"]), "replace")} />
           )}
-          <button type="button" onClick={() => download(fileOf(draft))}>
-            Download
-          </button>
-          <button type="button" class="main" onClick={prepare}>
+          <Button onClick={() => download(fileOf(draft))}>Download</Button>
+          <Button class="main" onClick={prepare}>
             Deploy…
-          </button>
+          </Button>
         </span>
       </header>
       {storageFault && (
@@ -119,15 +118,14 @@ export function Workspace({ initial, onMove }: Props) {
       {theirs && (
         <Warning>
           Another tab has changed this draft. Your next edit here overwrites that.{" "}
-          <button
-            type="button"
+          <Button
             onClick={() => {
               edit(theirs);
               setImports(imports + 1);
             }}
           >
             Load its changes
-          </button>
+          </Button>
         </Warning>
       )}
       <RelatedLinks draft={draft} />

@@ -4,7 +4,7 @@ import type { ComponentChildren, FunctionComponent } from "preact";
 import { useState } from "preact/hooks";
 import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
 import { Form } from "../parts/form.tsx";
-import { Failed } from "../parts/small.tsx";
+import { Button, Failed } from "../parts/small.tsx";
 import type { Column } from "../parts/table.tsx";
 
 /** `outcome` says what the command did; it is absent if the dialog was canceled. */
@@ -74,11 +74,7 @@ export function useRowDialogs<T>() {
     title,
     kind: "action",
     cell: (row) =>
-      applies(row) && (
-        <button type="button" onClick={() => setOpened({ Dialog, row })}>
-          {title}
-        </button>
-      ),
+      applies(row) && <Button onClick={() => setOpened({ Dialog, row })}>{title}</Button>,
   });
   return {
     action,

@@ -11,7 +11,7 @@ import type {
 import { count, words } from "../format.ts";
 import { children, pretty } from "../json.ts";
 import { Dialog } from "../parts/dialog.tsx";
-import { Failed, Key, Loading, Pairs, Time } from "../parts/small.tsx";
+import { Button, Failed, Key, Loading, Pairs, Time } from "../parts/small.tsx";
 import { Command, type RowDialogProps } from "./command.tsx";
 
 const pathOf = (message: BufferedMessage): string => `/v2/buffered-messages/${message.messageKey}`;
@@ -52,9 +52,7 @@ export function ExplainDialog({ row: message, onClose }: RowDialogProps<Buffered
         )}
         <footer class="row">
           <span class="end" />
-          <button type="button" onClick={() => explanation.refetch({ cancelRefetch: false })}>
-            Check again
-          </button>
+          <Button onClick={() => explanation.refetch({ cancelRefetch: false })}>Check again</Button>
         </footer>
       </div>
     </Dialog>

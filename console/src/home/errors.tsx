@@ -9,7 +9,7 @@ import { allKeys } from "../instances/list.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading, Nothing, Time } from "../parts/small.tsx";
+import { Button, Failed, Loading, Nothing, Time } from "../parts/small.tsx";
 import { type Cause, useCauses } from "./causes.ts";
 
 /** `failing` counts the instances with an incident, also in a called instance. */
@@ -89,9 +89,9 @@ function Row({ cause, isBusy, onRetry }: { cause: Cause; isBusy: boolean; onRetr
           </p>
         </div>
         {instances > 0 && isOffered(access, ACTIONS.repair, process, instances) && (
-          <button type="button" disabled={isBusy} onClick={onRetry}>
+          <Button disabled={isBusy} onClick={onRetry}>
             Retry all
-          </button>
+          </Button>
         )}
       </article>
     </li>

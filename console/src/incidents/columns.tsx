@@ -6,7 +6,7 @@ import { address } from "../address.ts";
 import { useDefinition, useModel } from "../api/ask.ts";
 import type { Incident } from "../api/types.ts";
 import { words } from "../format.ts";
-import { Time } from "../parts/small.tsx";
+import { Button, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import type { Column } from "../parts/table.tsx";
 import { hasInstance, isActive } from "./retry.ts";
@@ -100,12 +100,7 @@ export function incidentColumns(
     onRetry !== undefined && {
       title: "Actions",
       kind: "action",
-      cell: (it) =>
-        canRetry(access, it) && (
-          <button type="button" onClick={() => onRetry(it)}>
-            Retry
-          </button>
-        ),
+      cell: (it) => canRetry(access, it) && <Button onClick={() => onRetry(it)}>Retry</Button>,
     },
   ];
   return columns.filter((it) => it !== false);

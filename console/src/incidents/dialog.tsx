@@ -10,7 +10,7 @@ import { PlanDialog } from "../operations/plan.tsx";
 import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { More } from "../parts/more.tsx";
-import { Failed, Loading } from "../parts/small.tsx";
+import { Button, Failed, Loading } from "../parts/small.tsx";
 import { canRetry, IncidentLink } from "./columns.tsx";
 import { type Kind, type Outcome, outcomesOf } from "./outcome.ts";
 import { type Attempts, hasInstance, readState, retryAll } from "./retry.ts";
@@ -67,9 +67,7 @@ export function RetryDialog({ selected, onClose }: Props) {
           <div class="row" role="status">
             <progress aria-label="Progress" max={incidents.length} value={done} />
             {count(done)} of {count(incidents.length)}
-            <button type="button" onClick={() => stop.abort()}>
-              Stop
-            </button>
+            <Button onClick={() => stop.abort()}>Stop</Button>
           </div>
         ) : (
           <>
@@ -81,9 +79,7 @@ export function RetryDialog({ selected, onClose }: Props) {
               <div class="row quiet">
                 To set variables first or to run on the server, retry all incidents of{" "}
                 {many(instances.length, "instance")}:
-                <button type="button" onClick={() => setIsBatch(true)}>
-                  Use a batch operation
-                </button>
+                <Button onClick={() => setIsBatch(true)}>Use a batch operation</Button>
               </div>
             )}
             <ConfirmFooter
@@ -140,9 +136,9 @@ function Outcomes({ incidents, attempts, onClose }: OutcomesProps) {
         })}
       </div>
       <footer class="row">
-        <button type="button" class="end" onClick={onClose}>
+        <Button class="end" onClick={onClose}>
           Done
-        </button>
+        </Button>
       </footer>
     </>
   );

@@ -14,7 +14,7 @@ import { ProcessField } from "../instances/filters.tsx";
 import { Csv } from "../parts/csv.tsx";
 import { enumOptions, FilterBar, SelectFilter, TextFilter, TimeFilter } from "../parts/filter.tsx";
 import { PagedList } from "../parts/list.tsx";
-import { Failed } from "../parts/small.tsx";
+import { Button, Failed } from "../parts/small.tsx";
 import { incidentColumns } from "./columns.tsx";
 import { RetryDialog } from "./dialog.tsx";
 import { ERROR_TYPES, FILTERS, incidentSearch, sortOf } from "./filter.ts";
@@ -122,18 +122,16 @@ function Results({ list }: { list: ReturnType<typeof usePaged<Incident>> }) {
         {selected.size > 0 && <span>· {count(selected.size)} selected</span>}
         {isCapped && <span class="warned">This is the limit of one retry; more match.</span>}
         {offersRetry && !isCapped && selected.size < (list.data?.page.totalItems ?? 0) && (
-          <button type="button" disabled={selectAll.isPending} onClick={() => selectAll.mutate()}>
+          <Button disabled={selectAll.isPending} onClick={() => selectAll.mutate()}>
             Select all
-          </button>
+          </Button>
         )}
         {selected.size > 0 && (
           <>
-            <button type="button" onClick={() => setSelected(new Map())}>
-              Clear selection
-            </button>
-            <button type="button" class="main end" onClick={retrySelected}>
+            <Button onClick={() => setSelected(new Map())}>Clear selection</Button>
+            <Button class="main end" onClick={retrySelected}>
               Retry selected
-            </button>
+            </Button>
           </>
         )}
       </PagedList>

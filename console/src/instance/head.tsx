@@ -11,7 +11,7 @@ import { duration } from "../format.ts";
 import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { Menu } from "../parts/menu.tsx";
-import { Copy, Key, Time } from "../parts/small.tsx";
+import { Button, Copy, Key, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 
 interface Props {
@@ -38,15 +38,10 @@ export function Head({ page, children }: Props) {
     canOpen(access, "editor") &&
     access.canProcess("READ_PROCESS_DEFINITION", instance.processDefinitionId);
   const button = (it: Action) => (
-    <button
-      type="button"
-      key={it.id}
-      class={it.danger ? "danger" : ""}
-      onClick={() => setAction(it)}
-    >
+    <Button key={it.id} class={it.danger ? "danger" : ""} onClick={() => setAction(it)}>
       {it.title}
       {it.danger && " instance"}
-    </button>
+    </Button>
   );
   const lasted =
     Date.parse(instance.endDate ?? new Date().toISOString()) - Date.parse(instance.startDate);

@@ -6,7 +6,7 @@ import { address, changed } from "../address.ts";
 import { count } from "../format.ts";
 import type { Model } from "../model/model.ts";
 import { Icon } from "../parts/icon.tsx";
-import { Time } from "../parts/small.tsx";
+import { Button, Time } from "../parts/small.tsx";
 import { BODY, itemText, keyOf, type Path, pathText, type Scope, scopeName } from "./scopes.ts";
 import { NO_SELECTION, type Selection, selecting } from "./selection.ts";
 import { lasted, type Scale } from "./timeline.ts";
@@ -79,8 +79,7 @@ export function HistoryRow({ scope, path, model, depth, toggle }: Props) {
     >
       <span class="name">
         {toggle ? (
-          <button
-            type="button"
+          <Button
             class="bare toggle"
             aria-expanded={toggle.isOpen}
             aria-label={`${it.type === BODY ? "Iterations" : "Contents"} of ${name}`}

@@ -10,7 +10,7 @@ import type { ElementInstance, InstancePage } from "../api/types.ts";
 import { words } from "../format.ts";
 import type { Model } from "../model/model.ts";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading } from "../parts/small.tsx";
+import { Button, Failed, Loading } from "../parts/small.tsx";
 import { HistoryRow, type Tree, TreeContext, useTree } from "./history-row.tsx";
 import {
   BODY,
@@ -64,15 +64,9 @@ export function History({ page, model, selection }: Props) {
         />
         <span class="end row">
           {(["all", "active", "failed"] as const).map((one) => (
-            <button
-              type="button"
-              key={one}
-              class="bare"
-              aria-pressed={one === kind}
-              onClick={() => setKind(one)}
-            >
+            <Button key={one} class="bare" aria-pressed={one === kind} onClick={() => setKind(one)}>
               {words(one)}
-            </button>
+            </Button>
           ))}
         </span>
       </header>

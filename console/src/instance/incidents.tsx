@@ -10,6 +10,7 @@ import { nameOf } from "../model/elements.ts";
 import type { Model } from "../model/model.ts";
 import { Icon } from "../parts/icon.tsx";
 import { More } from "../parts/more.tsx";
+import { Button } from "../parts/small.tsx";
 import { pathText, usePaths } from "./scopes.ts";
 import { repairAddress, selecting } from "./selection.ts";
 
@@ -74,9 +75,9 @@ export function Incidents({
             : {it.errorMessage}
           </span>
           {onRepair && own.includes(it) && (
-            <button type="button" class="main" onClick={() => onRepair(it)}>
+            <Button class="main" onClick={() => onRepair(it)}>
               Repair
-            </button>
+            </Button>
           )}
         </div>
       ))}

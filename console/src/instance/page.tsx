@@ -16,7 +16,7 @@ import { useKeys } from "../keys.ts";
 import { ancestorsOf } from "../model/elements.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
 import { lazy } from "../parts/lazy.tsx";
-import { Failed, LoadingOrFailed } from "../parts/small.tsx";
+import { Button, Failed, LoadingOrFailed } from "../parts/small.tsx";
 import { RepairDrawer } from "../repair/drawer.tsx";
 import { isOpen } from "../repair/outcome.ts";
 import { ROWS_STEP, useInstance } from "./ask.ts";
@@ -127,20 +127,19 @@ function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: ()
   const head = (
     <>
       <Head page={page}>
-        <button type="button" class="mode" aria-pressed={isReplayed} onClick={toggleReplay}>
+        <Button class="mode" aria-pressed={isReplayed} onClick={toggleReplay}>
           Replay
-        </button>
+        </Button>
         {page.instance.endDate === null &&
           modes.map(({ id, title }) => (
-            <button
-              type="button"
+            <Button
               key={id}
               class="mode"
               aria-pressed={id === mode}
               onClick={() => setMode(id === mode ? "" : id)}
             >
               {title}
-            </button>
+            </Button>
           ))}
       </Head>
       <Failed error={error} />

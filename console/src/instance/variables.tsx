@@ -14,7 +14,7 @@ import { useKeys } from "../keys.ts";
 import type { Model } from "../model/model.ts";
 import { Icon } from "../parts/icon.tsx";
 import { MorePages } from "../parts/more.tsx";
-import { Copy, Failed, Loading } from "../parts/small.tsx";
+import { Button, Copy, Failed, Loading } from "../parts/small.tsx";
 import { equality } from "../search/condition.ts";
 import { BODY, keyOf, scopeName, VARIABLES } from "./scopes.ts";
 import type { Selection } from "./selection.ts";
@@ -83,9 +83,7 @@ export function Variables({ page: { instance }, model, selection }: Props) {
       </table>
       {editable.length > 0 && (
         <p class="padded">
-          <button type="button" onClick={() => setEdited("new")}>
-            Add a variable
-          </button>
+          <Button onClick={() => setEdited("new")}>Add a variable</Button>
         </p>
       )}
       {edited && (
@@ -140,15 +138,14 @@ function Row({ variable: it, scope, onEdit }: RowsProps & { variable: Variable }
       </td>
       <td class="actions">
         {scope.isEditable && (
-          <button
-            type="button"
+          <Button
             class="bare edit"
             aria-label={`Edit ${it.name}`}
             title="Edit (e)"
             onClick={() => onEdit(it)}
           >
             <Icon name="edit" />
-          </button>
+          </Button>
         )}
         <Copy text={it.isTruncated ? () => fullValue(it) : it.value} what={it.name} />
         {it.value.length <= FINDABLE_MAX && (

@@ -1,7 +1,7 @@
 /** What the list shows: columns and variables to choose. */
 import { useState } from "preact/hooks";
 import { change } from "../address.ts";
-import { Icon } from "../parts/icon.tsx";
+import { Button, CrossButton } from "../parts/small.tsx";
 import { OPTIONAL, type Optional, type Shown, VARIABLES_MAX, writeShown } from "./shown.ts";
 
 export function Choice({ shown }: { shown: Shown }) {
@@ -34,14 +34,10 @@ export function Choice({ shown }: { shown: Shown }) {
         ))}
         {shown.variables.map((variable) => (
           <span class="row" key={variable}>
-            <button
-              type="button"
-              class="bare"
-              aria-label={`Remove column ${variable}`}
+            <CrossButton
+              label={`Remove column ${variable}`}
               onClick={() => show({ variables: shown.variables.filter((it) => it !== variable) })}
-            >
-              <Icon name="close" />
-            </button>
+            />
             {variable}
           </span>
         ))}
@@ -55,9 +51,7 @@ export function Choice({ shown }: { shown: Shown }) {
               onInput={(event) => setName(event.currentTarget.value)}
               onKeyDown={(event) => event.key === "Enter" && add()}
             />
-            <button type="button" onClick={add}>
-              Add variable
-            </button>
+            <Button onClick={add}>Add variable</Button>
           </span>
         )}
       </div>

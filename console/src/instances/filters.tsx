@@ -10,7 +10,7 @@ import { fromDateInput, fullMoment } from "../format.ts";
 import { useErrorMessage } from "../home/causes.ts";
 import { FilterBar } from "../parts/filter.tsx";
 import { SelectField } from "../parts/form.tsx";
-import { Icon } from "../parts/icon.tsx";
+import { Button, CrossButton } from "../parts/small.tsx";
 import { type Filter, STATES } from "./filter.ts";
 
 export function Filters({
@@ -115,14 +115,7 @@ function Chips({ filter, elementName }: { filter: Filter; elementName: (id: stri
       {chips.map(([what, text, without]) => (
         <span class="chip" key={`${what} ${text}`}>
           {what} {text}
-          <button
-            type="button"
-            class="bare"
-            aria-label={`Remove filter ${what} ${text}`}
-            onClick={() => change(without)}
-          >
-            <Icon name="close" />
-          </button>
+          <CrossButton label={`Remove filter ${what} ${text}`} onClick={() => change(without)} />
         </span>
       ))}
     </>
@@ -172,9 +165,7 @@ function MoreFilter({ where }: { where: readonly string[] }) {
           onInput={(event) => setText(event.currentTarget.value)}
           onKeyDown={(event) => event.key === "Enter" && add()}
         />
-        <button type="button" onClick={add}>
-          Apply filter
-        </button>
+        <Button onClick={add}>Apply filter</Button>
       </span>
     </div>
   );

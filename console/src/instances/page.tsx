@@ -18,7 +18,7 @@ import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { Csv } from "../parts/csv.tsx";
 import { Total } from "../parts/list.tsx";
-import { Failed, Loading } from "../parts/small.tsx";
+import { Button, Failed, Loading } from "../parts/small.tsx";
 import { Choice } from "./choice.tsx";
 import { apiFilter, apiSort, type Filter, faults, readFilter } from "./filter.ts";
 import { Filters } from "./filters.tsx";
@@ -183,29 +183,24 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
           <span class="warned">This is the limit of one operation; more may match.</span>
         )}
         {total > 0 && selected.size < total && actionsFor(total).length > 0 && (
-          <button type="button" onClick={selectAll}>
-            Select all {hasMore ? "" : count(total)}
-          </button>
+          <Button onClick={selectAll}>Select all {hasMore ? "" : count(total)}</Button>
         )}
         {selected.size > 0 && (
           <>
-            <button type="button" onClick={() => setSelected(new Set())}>
-              Clear selection
-            </button>
+            <Button onClick={() => setSelected(new Set())}>Clear selection</Button>
             <span class="end" />
             {actionsFor(selected.size).length === 0 && (
               <span class="quiet">A batch operation needs the permission CREATE on BATCH.</span>
             )}
             {actionsFor(selected.size).map((action) => (
-              <button
-                type="button"
+              <Button
                 key={action.id}
                 class={action.danger ? "danger" : ""}
                 onClick={() => setPlan(action)}
               >
                 {action.title}
                 {action.danger && " instances"}
-              </button>
+              </Button>
             ))}
           </>
         )}

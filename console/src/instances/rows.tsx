@@ -8,7 +8,7 @@ import type { ProcessInstance } from "../api/types.ts";
 import { Empty } from "../cluster/health.tsx";
 import { count } from "../format.ts";
 import { SteadySheet } from "../parts/list.tsx";
-import { Nothing } from "../parts/small.tsx";
+import { Button, Nothing } from "../parts/small.tsx";
 import { Table } from "../parts/table.tsx";
 import { columns } from "./columns.tsx";
 import type { Filter } from "./filter.ts";
@@ -83,11 +83,7 @@ function NoMatch({ filter }: { filter: Filter }) {
   const isNarrow = filter.state !== "all";
   return (
     <Empty what="matching instances">
-      {isNarrow && (
-        <button type="button" onClick={() => change({ state: "all" })}>
-          Search all states
-        </button>
-      )}
+      {isNarrow && <Button onClick={() => change({ state: "all" })}>Search all states</Button>}
     </Empty>
   );
 }

@@ -1,8 +1,7 @@
 /** Filters under names of one's own, in this browser. */
 import { useRef, useState } from "preact/hooks";
 import { BASE } from "../address.ts";
-import { Icon } from "../parts/icon.tsx";
-import { Failed, Nothing } from "../parts/small.tsx";
+import { Button, CrossButton, Failed, Nothing } from "../parts/small.tsx";
 import { browserStorage } from "../storage.ts";
 import { type Saved as Filters, forget, read, remember } from "./saved.ts";
 
@@ -57,14 +56,10 @@ export function Saved({ text, page = "instances", storageKey = "skep-filters" }:
               {it.name}
             </a>
             <span class="end" />
-            <button
-              type="button"
-              class="bare"
-              aria-label={`Delete filter ${it.name}`}
+            <CrossButton
+              label={`Delete filter ${it.name}`}
               onClick={() => keep((now) => forget(now, it.name))}
-            >
-              <Icon name="close" />
-            </button>
+            />
           </span>
         ))}
         <span class="row">
@@ -76,9 +71,7 @@ export function Saved({ text, page = "instances", storageKey = "skep-filters" }:
             onInput={(event) => setName(event.currentTarget.value)}
             onKeyDown={(event) => event.key === "Enter" && save()}
           />
-          <button type="button" onClick={save}>
-            Save filter
-          </button>
+          <Button onClick={save}>Save filter</Button>
         </span>
         <Failed error={error} />
       </div>

@@ -12,7 +12,7 @@ import { updateBody } from "../admin/update.ts";
 import { call } from "../api/client.ts";
 import type { JobLimit } from "../api/schema.ts";
 import type { Resolution } from "../conflicts/resolver.ts";
-import { Failed } from "../parts/small.tsx";
+import { Button, Failed } from "../parts/small.tsx";
 import { isSame, JOB_LIMITS, type LimitId, listLimits } from "./list.ts";
 import { parseRate, rateText } from "./rate.ts";
 
@@ -91,12 +91,10 @@ export function ListActions() {
   };
   return (
     <>
-      <button type="button" onClick={() => setDialog("pause")}>
-        Pause a job type
-      </button>
-      <button type="button" class="main" onClick={() => setDialog("set")}>
+      <Button onClick={() => setDialog("pause")}>Pause a job type</Button>
+      <Button class="main" onClick={() => setDialog("set")}>
         Set a limit
-      </button>
+      </Button>
       {dialog && (
         <FormDialog
           title={dialog === "set" ? "Set a limit" : "Pause a job type"}
@@ -124,15 +122,13 @@ export function LimitActions({ limit }: { limit: JobLimit }) {
   return (
     <>
       <div class="row">
-        <button type="button" disabled={toggle.isPending} onClick={() => toggle.mutate()}>
+        <Button disabled={toggle.isPending} onClick={() => toggle.mutate()}>
           {limit.paused ? "Resume" : "Pause"}
-        </button>
-        <button type="button" onClick={() => setOpened(settingsOf(limit))}>
-          Edit
-        </button>
-        <button type="button" class="danger" onClick={() => setIsDeleting(true)}>
+        </Button>
+        <Button onClick={() => setOpened(settingsOf(limit))}>Edit</Button>
+        <Button class="danger" onClick={() => setIsDeleting(true)}>
           Delete
-        </button>
+        </Button>
       </div>
       <Failed error={toggle.error} />
       {opened && (

@@ -6,7 +6,7 @@ import { post } from "../api/client.ts";
 import type { BatchOperation } from "../api/types.ts";
 import { many } from "../format.ts";
 import { Dialog } from "../parts/dialog.tsx";
-import { Failed } from "../parts/small.tsx";
+import { Button, Failed } from "../parts/small.tsx";
 
 export const isOpen = (it: BatchOperation): boolean =>
   ["ACTIVE", "CREATED", "SUSPENDED"].includes(it.state);
@@ -32,16 +32,15 @@ export function Controls({ operation }: { operation: BatchOperation }) {
     <>
       {isOffered && (
         <>
-          <button
-            type="button"
+          <Button
             disabled={command.isPending}
             onClick={() => command.mutate(isSuspended ? "resumption" : "suspension")}
           >
             {isSuspended ? "Resume" : "Suspend"} operation
-          </button>
-          <button type="button" class="danger" onClick={() => setIsConfirming(true)}>
+          </Button>
+          <Button class="danger" onClick={() => setIsConfirming(true)}>
             Cancel operation
-          </button>
+          </Button>
         </>
       )}
       <Failed error={command.error} />
@@ -52,17 +51,16 @@ export function Controls({ operation }: { operation: BatchOperation }) {
             are not rolled back. A canceled operation cannot be resumed.
           </p>
           <footer class="row">
-            <button type="button" class="end" onClick={() => setIsConfirming(false)}>
+            <Button class="end" onClick={() => setIsConfirming(false)}>
               Keep operation
-            </button>
-            <button
-              type="button"
+            </Button>
+            <Button
               class="main danger"
               disabled={command.isPending}
               onClick={() => command.mutate("cancellation")}
             >
               Cancel remaining items
-            </button>
+            </Button>
           </footer>
         </Dialog>
       )}

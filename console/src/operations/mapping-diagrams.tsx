@@ -1,6 +1,7 @@
 /** Source and target diagram side by side. A click on a source element, then on a target element, maps them. */
 import { useMemo, useState } from "preact/hooks";
 import { Diagram } from "../diagram/diagram.tsx";
+import { Button } from "../parts/small.tsx";
 import { compatibleTargets, incompatibility, type Row } from "./mapping.ts";
 import { labelOf, type Nodes } from "./migration-nodes.ts";
 
@@ -78,11 +79,7 @@ export function MappingDiagrams(props: MappingProps & { from: Side; to: Side }) 
           {row ? <Selection row={row} /> : "Click a source element, then its target."}{" "}
           {refusal && refusal.row === row && <span class="bad">{refusal.text}</span>}
         </p>
-        {row?.target && (
-          <button type="button" onClick={() => onMap(row.source.id, "")}>
-            Unmap
-          </button>
-        )}
+        {row?.target && <Button onClick={() => onMap(row.source.id, "")}>Unmap</Button>}
         <span class="end row quiet mapping-legend" aria-hidden="true">
           <span class="mapping-mapped">mapped</span>
           <span class="mapping-error">blocks the migration</span>

@@ -13,7 +13,7 @@ import { count, many } from "../format.ts";
 import { SelectField } from "../parts/form.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { ProcessInput } from "../parts/process-input.tsx";
-import { Failed, Loading } from "../parts/small.tsx";
+import { Button, Failed, Loading } from "../parts/small.tsx";
 import { ACTIONS, type Details, missingPermission } from "./actions.ts";
 import { Effects, effectsOf } from "./effects.tsx";
 import { automaticPairs, mappingRows, type Pairs, type Row } from "./mapping.ts";
@@ -205,16 +205,13 @@ function Mapper({ from, to, active, instances, onChange }: MapperProps) {
           {count(rows.filter((it) => it.target).length)} of {many(rows.length, "element")} mapped
         </span>
         <span class="end" />
-        <button
-          type="button"
+        <Button
           title="Replaces the mapping: elements are matched by id, or else by a unique name"
           onClick={() => setPairs(automatic)}
         >
           Map automatically
-        </button>
-        <button type="button" onClick={() => setPairs(new Map())}>
-          Clear mapping
-        </button>
+        </Button>
+        <Button onClick={() => setPairs(new Map())}>Clear mapping</Button>
       </div>
       <MappingTable to={to.nodes} {...shared} />
     </>
@@ -230,9 +227,9 @@ function Errors({ rows, onSelect }: { rows: readonly Row[]; onSelect: (source: s
       <div class="row">
         <b>{many(failed.length, "element blocks", "elements block")} the migration:</b>
         {failed.map(({ source }) => (
-          <button key={source.id} type="button" class="bare" onClick={() => onSelect(source.id)}>
+          <Button key={source.id} class="bare" onClick={() => onSelect(source.id)}>
             {labelOf(source)}
-          </button>
+          </Button>
         ))}
       </div>
     </div>

@@ -9,7 +9,7 @@ import { count, many, words } from "../format.ts";
 import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { lazy } from "../parts/lazy.tsx";
-import { Failed, InstanceLink, Loading, LoadingOrFailed } from "../parts/small.tsx";
+import { Button, Failed, InstanceLink, Loading, LoadingOrFailed } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { valuesIn } from "../repair/current-values.ts";
 import { Fixes } from "../repair/fixes.tsx";
@@ -161,13 +161,9 @@ function Plan({ action, found: { able, refused }, cause, target, onClose }: Plan
       )}
       <footer class="row">
         {needsDetails(action) && !isOver && (
-          <button
-            type="button"
-            disabled={!isReady}
-            onClick={() => details && check.mutate(details)}
-          >
+          <Button disabled={!isReady} onClick={() => details && check.mutate(details)}>
             Check
-          </button>
+          </Button>
         )}
         {!isAlone && !isOver && (
           <label class="row quiet">
@@ -185,28 +181,24 @@ function Plan({ action, found: { able, refused }, cause, target, onClose }: Plan
           </label>
         )}
         <span class="end row">
-          <button type="button" onClick={onClose}>
-            {danger && !isOver ? danger.keep : "Close"}
-          </button>
+          <Button onClick={onClose}>{danger && !isOver ? danger.keep : "Close"}</Button>
           {!isAlone && !isOver && (
-            <button
-              type="button"
+            <Button
               class={danger ? "danger" : ""}
               disabled={!isReady}
               onClick={() => first && one.mutate(first)}
             >
               {danger ? `${action.title} only one` : "Try with one"}
-            </button>
+            </Button>
           )}
           {!isOver && (
-            <button
-              type="button"
+            <Button
               class={danger ? "main danger" : "main"}
               disabled={!isReady}
               onClick={() => (isAlone && first ? one.mutate(first) : run.mutate())}
             >
               {confirm}
-            </button>
+            </Button>
           )}
         </span>
       </footer>

@@ -1,7 +1,7 @@
 /** A window over the page. Escape and the cross close it, and ask first if that would discard input. */
 import { type ComponentChildren, createPortal } from "preact";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
-import { Icon } from "./icon.tsx";
+import { Button, CrossButton } from "./small.tsx";
 
 interface Props {
   title: ComponentChildren;
@@ -68,20 +68,18 @@ export function Dialog({ title, onClose, isDrawer = false, hasInput, children }:
     >
       <header>
         <h2 id={label}>{title}</h2>
-        <button type="button" class="bare" aria-label="Close" onClick={requestClose}>
-          <Icon name="close" />
-        </button>
+        <CrossButton label="Close" onClick={requestClose} />
       </header>
       {interrupted && (
         <div class="told warned row" role="alert">
           Discard what you entered?
           <span class="end" />
-          <button type="button" ref={keep} onClick={resume}>
+          <Button ref={keep} onClick={resume}>
             Keep editing
-          </button>
-          <button type="button" class="danger" onClick={onClose}>
+          </Button>
+          <Button class="danger" onClick={onClose}>
             Discard
-          </button>
+          </Button>
         </div>
       )}
       {children}
@@ -103,9 +101,7 @@ export function DialogFooter({ cancel = "Cancel", onCancel, children }: FooterPr
   return (
     <footer class="row">
       <span class="end" />
-      <button type="button" onClick={onCancel}>
-        {cancel}
-      </button>
+      <Button onClick={onCancel}>{cancel}</Button>
       {children}
     </footer>
   );

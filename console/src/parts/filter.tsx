@@ -3,6 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef } from "preact/hooks";
 import { change, type Query, usePlace } from "../address.ts";
 import { fromDateInput, toDateTimeInput, words } from "../format.ts";
+import { Button } from "./small.tsx";
 
 interface FieldProps {
   /** The URL parameter. */
@@ -25,11 +26,7 @@ export function FilterBar({
   return (
     <form class="row filters" aria-label="Filter" onSubmit={(event) => event.preventDefault()}>
       {children}
-      {names.some((it) => query.has(it)) && (
-        <button type="button" onClick={reset}>
-          Reset filters
-        </button>
-      )}
+      {names.some((it) => query.has(it)) && <Button onClick={reset}>Reset filters</Button>}
     </form>
   );
 }

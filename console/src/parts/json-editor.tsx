@@ -1,7 +1,7 @@
 /** A JSON editor: text in, text out, so large numbers stay exact. CodeMirror is loaded on demand. */
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Editor, SyntaxProblem } from "./json-codemirror.ts";
-import { Failed, Loading } from "./small.tsx";
+import { Button, Failed, Loading } from "./small.tsx";
 import "./json-editor.css";
 
 interface Props {
@@ -53,9 +53,9 @@ export function JsonEditor(props: Props) {
       <Failed error={failure}>The editor did not load. Reload the page.</Failed>
       <div aria-live="polite">
         {problem && (
-          <button type="button" class="bare" onClick={() => editor?.focus(problem.offset)}>
+          <Button class="bare" onClick={() => editor?.focus(problem.offset)}>
             Syntax error at line {problem.line}, column {problem.column}
-          </button>
+          </Button>
         )}
       </div>
     </div>

@@ -7,7 +7,7 @@ import type { Page } from "../api/types.ts";
 import { Empty, useIsDegraded } from "../cluster/health.tsx";
 import { count } from "../format.ts";
 import { MorePages } from "./more.tsx";
-import { Failed, Loading } from "./small.tsx";
+import { Button, Failed, Loading } from "./small.tsx";
 import { useSteady } from "./steady.ts";
 import { Table, type TableProps } from "./table.tsx";
 
@@ -54,9 +54,9 @@ export function SteadySheet<T>(props: SheetProps<T>) {
       onPointerLeave={() => setIsPointed(false)}
     >
       {waiting > 0 && (
-        <button type="button" class="bare fresh" onClick={show}>
+        <Button class="bare fresh" onClick={show}>
           {count(waiting)} new
-        </button>
+        </Button>
       )}
       {props.children(rows)}
     </section>

@@ -2,6 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { Found, Page } from "../api/types.ts";
 import { count } from "../format.ts";
+import { Button } from "./small.tsx";
 
 interface Props {
   shown: number;
@@ -21,9 +22,7 @@ export function More({ shown, page, onMore, what = "" }: Props) {
           ? `${count(shown)} of ${total} ${what}`
           : `${count(shown)} ${what}; there are more`}
       </span>
-      <button type="button" onClick={onMore}>
-        Show more
-      </button>
+      <Button onClick={onMore}>Show more</Button>
     </p>
   );
 }

@@ -1,6 +1,6 @@
-/** What pages are full of: times, keys, errors. */
+/** What pages are full of: buttons, times, keys, errors. */
 
-import type { ComponentChildren } from "preact";
+import type { ComponentChildren, ComponentProps } from "preact";
 import { useState } from "preact/hooks";
 import { denialText } from "../access/denial.ts";
 import { address } from "../address.ts";
@@ -8,6 +8,16 @@ import { Refusal } from "../api/client.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { fullMoment, moment } from "../format.ts";
 import { Icon } from "./icon.tsx";
+
+/** A button that does not submit the form around it. */
+export const Button = (props: ComponentProps<"button">) => <button type="button" {...props} />;
+
+/** Closes or removes something. `label` says what. */
+export const CrossButton = ({ label, onClick }: { label: string; onClick: () => void }) => (
+  <Button class="bare" aria-label={label} onClick={onClick}>
+    <Icon name="close" />
+  </Button>
+);
 
 export function Time({ at }: { at: string | number | null | undefined }) {
   if (at === null || at === undefined) return <span class="quiet">–</span>;
@@ -31,15 +41,14 @@ export function Copy({ text, what }: { text: string | (() => Promise<string>); w
     setTimeout(() => setIsDone(false), 1_500);
   };
   return (
-    <button
-      type="button"
+    <Button
       class="bare"
       title={failure ? `Not copied: ${failure.message}` : `Copy ${what}`}
       aria-label={failure ? `Not copied: ${what}` : isDone ? "Copied" : `Copy ${what}`}
       onClick={() => copy().catch(setFailure)}
     >
       <Icon name={failure ? "incident" : isDone ? "done" : "copy"} />
-    </button>
+    </Button>
   );
 }
 

@@ -4,7 +4,7 @@ import { offsetName } from "../format.ts";
 import { chooseZone, chosenZone, isZone, LOCAL, zoneChanges } from "../zone.ts";
 import { ConfirmFooter, Dialog } from "./dialog.tsx";
 import { Form } from "./form.tsx";
-import { Failed } from "./small.tsx";
+import { Button, Failed } from "./small.tsx";
 
 /** The chosen time zone. A `useMemo` that formats times lists it as a dependency. */
 export function useZone(): string {
@@ -23,15 +23,14 @@ export function ZoneSwitch() {
   const name = zone === LOCAL ? "Local time" : zone;
   return (
     <>
-      <button
-        type="button"
+      <Button
         class="bare zone"
         aria-label={`Time zone: ${name}`}
         title={`Time zone: ${name} (${offsetName(Date.now())})`}
         onClick={() => setIsOpen(true)}
       >
         {name.split("/").at(-1)}
-      </button>
+      </Button>
       {isOpen && <ZoneDialog zone={zone} onClose={() => setIsOpen(false)} />}
     </>
   );
@@ -55,12 +54,12 @@ function ZoneDialog({ zone, onClose }: { zone: string; onClose: () => void }) {
       <Form onSubmit={() => choose(typed.trim())}>
         <p class="quiet">Applies to all times that this browser shows and to those you enter.</p>
         <div class="row zones">
-          <button type="button" aria-pressed={zone === LOCAL} onClick={() => choose(LOCAL)}>
+          <Button aria-pressed={zone === LOCAL} onClick={() => choose(LOCAL)}>
             Local ({Intl.DateTimeFormat().resolvedOptions().timeZone})
-          </button>
-          <button type="button" aria-pressed={zone === "UTC"} onClick={() => choose("UTC")}>
+          </Button>
+          <Button aria-pressed={zone === "UTC"} onClick={() => choose("UTC")}>
             UTC
-          </button>
+          </Button>
         </div>
         <label class="field">
           Other time zone

@@ -14,7 +14,7 @@ import { allKeys, PLAN_MAX } from "../instances/list.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { Icon } from "../parts/icon.tsx";
-import { Failed } from "../parts/small.tsx";
+import { Button, Failed } from "../parts/small.tsx";
 import { StartDialog } from "./start.tsx";
 
 interface Props {
@@ -45,9 +45,9 @@ export function Deployed({ deployment, next, onClose }: Props) {
       ))}
       <footer class="row">
         <span class="end" />
-        <button type="button" class={next ? "" : "main"} onClick={onClose}>
+        <Button class={next ? "" : "main"} onClick={onClose}>
           Close
-        </button>
+        </Button>
         {next}
       </footer>
     </>
@@ -100,20 +100,17 @@ function NextSteps({ process }: { process: DeployedProcess }) {
   return (
     <div class="row">
       {access.canProcess("CREATE_PROCESS_INSTANCE", id) && (
-        <button type="button" onClick={() => setIsStarting(true)}>
-          Start instance
-        </button>
+        <Button onClick={() => setIsStarting(true)}>Start instance</Button>
       )}
       {older.map((it) => (
-        <button
+        <Button
           key={it.processDefinitionKey}
-          type="button"
           disabled={keys.isPending}
           onClick={() => keys.mutate(it.processDefinitionVersion)}
         >
           Migrate {activeCount(it) > PLAN_MAX && `${count(PLAN_MAX)} of the `}
           {many(activeCount(it), "instance")} of version {it.processDefinitionVersion}
-        </button>
+        </Button>
       ))}
       {version > 1 && canOpen(access, "versions") && (
         <a href={address(["versions"], { process: id, tenant })}>Compare and migrate</a>

@@ -2,6 +2,7 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { address } from "../address.ts";
+import { Button } from "../parts/small.tsx";
 import { KINDS } from "./deploy.ts";
 import { DeployDialog } from "./deploy-dialog.tsx";
 
@@ -37,10 +38,7 @@ export function DropField() {
     <div class={`drop ${isOver ? "over" : ""}`}>
       <p>
         Drop .bpmn, .dmn or .form files here,{" "}
-        <button type="button" onClick={() => chooser.current?.click()}>
-          choose files
-        </button>{" "}
-        or{" "}
+        <Button onClick={() => chooser.current?.click()}>choose files</Button> or{" "}
         <a class="button" href={address(["editor"])}>
           open the editor
         </a>

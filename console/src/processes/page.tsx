@@ -25,7 +25,7 @@ import { EditFormLinks, EditLink } from "../editor/link.tsx";
 import { count } from "../format.ts";
 import { DefinitionList } from "../parts/definitions.tsx";
 import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
-import { Failed, Key, Nothing } from "../parts/small.tsx";
+import { Button, Failed, Key, Nothing } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
 import { DropField } from "./drop.tsx";
@@ -131,8 +131,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
     {
       title: "Version",
       cell: (it) => (
-        <button
-          type="button"
+        <Button
           class="bare"
           aria-pressed={
             it ===
@@ -142,7 +141,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
           onClick={() => setShown(it.processDefinitionKey)}
         >
           {it.version} {it.versionTag} {isDeleted(it) && "(deleted)"}
-        </button>
+        </Button>
       ),
     },
     canCount && {
@@ -171,14 +170,14 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
         !isDeleted(it) && (
           <>
             {canStart && (
-              <button type="button" class="bare" onClick={() => setStarted(it)}>
+              <Button class="bare" onClick={() => setStarted(it)}>
                 Start
-              </button>
+              </Button>
             )}
             {canDelete && (
-              <button type="button" class="bare" onClick={() => setDeleted(it)}>
+              <Button class="bare" onClick={() => setDeleted(it)}>
                 Delete
-              </button>
+              </Button>
             )}
           </>
         ),
@@ -192,18 +191,16 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
         <span class="end" />
         {definition && <EditLink of={{ process: definition }} />}
         {newest && !isDeleted(newest) && canStart && (
-          <button type="button" class="main" onClick={() => setStarted(newest)}>
+          <Button class="main" onClick={() => setStarted(newest)}>
             Start instance
-          </button>
+          </Button>
         )}
         {versions.data?.[1] && (
           <a class="button" href={address(["versions"], { process, tenant })}>
             Compare versions
           </a>
         )}
-        <button type="button" onClick={() => change({ process: "" }, "push")}>
-          Close
-        </button>
+        <Button onClick={() => change({ process: "" }, "push")}>Close</Button>
       </header>
       <Failed error={versions.error ?? model.error} />
       {versions.data?.length === 0 && (

@@ -19,7 +19,7 @@ import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { Dialog } from "../parts/dialog.tsx";
 import { Form } from "../parts/form.tsx";
-import { Failed, Time } from "../parts/small.tsx";
+import { Button, Failed, Time } from "../parts/small.tsx";
 import { causeOf } from "./cause.ts";
 import { valuesAt } from "./current-values.ts";
 import { Fixes } from "./fixes.tsx";
@@ -194,9 +194,7 @@ function OtherWays({ page, incident }: { page: InstancePage; incident: Incident 
         </a>
       )}
       {newest > page.instance.processDefinitionVersion && (
-        <button type="button" onClick={() => setAction(ACTIONS.migrate)}>
-          Use version {newest}
-        </button>
+        <Button onClick={() => setAction(ACTIONS.migrate)}>Use version {newest}</Button>
       )}
       {action && (
         <PlanDialog
@@ -239,9 +237,7 @@ function Check({ expression, scope, tenant, variables }: CheckProps) {
         <code>{expression}</code>
       </p>
       <div class="row">
-        <button type="button" onClick={() => (asked === body ? answer.refetch() : setAsked(body))}>
-          Check
-        </button>
+        <Button onClick={() => (asked === body ? answer.refetch() : setAsked(body))}>Check</Button>
         {answer.data && asked === body && (
           <span role="status">
             gives <code>{answer.data.result}</code>

@@ -1,6 +1,6 @@
 /** The inputs for variables that are set before a retry, each with its current value and a preview. */
 import { count } from "../format.ts";
-import { Failed } from "../parts/small.tsx";
+import { Button, Failed } from "../parts/small.tsx";
 import { TYPES, typeOf, typesOf, type ValueType } from "./typed-value.ts";
 import type { Fix, FixDraft, FixRow } from "./use-fixes.ts";
 
@@ -24,9 +24,7 @@ export function Fixes({ draft }: { draft: FixDraft }) {
         </p>
       )}
       <div>
-        <button type="button" onClick={draft.add}>
-          Set a variable
-        </button>
+        <Button onClick={draft.add}>Set a variable</Button>
       </div>
     </div>
   );

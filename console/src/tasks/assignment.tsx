@@ -1,6 +1,7 @@
 /** The buttons that claim, unassign and reassign a task. */
 import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
+import { Button } from "../parts/small.tsx";
 import type { Task } from "./ask.ts";
 import { AssignDialog } from "./assign.tsx";
 import { useInboxKeys } from "./keyboard.ts";
@@ -27,20 +28,19 @@ export function Assignment({ task, me, onToggle, onAssigned, onFailed }: Assignm
   return (
     <>
       {canToggle && (
-        <button
-          type="button"
+        <Button
           disabled={isFree && me === ""}
           aria-keyshortcuts={isFree ? "c" : undefined}
           title={isFree && me === "" ? 'Enter your name under "I am"' : undefined}
           onClick={onToggle}
         >
           {isFree ? "Claim" : "Unassign"}
-        </button>
+        </Button>
       )}
       {canAssign && (
-        <button type="button" aria-keyshortcuts="a" onClick={() => setIsAssigning(true)}>
+        <Button aria-keyshortcuts="a" onClick={() => setIsAssigning(true)}>
           {isFree ? "Assign to…" : "Reassign to…"}
-        </button>
+        </Button>
       )}
       <span class="quiet">
         {isFree ? "Unassigned" : `Assigned to ${task.assignee}`}

@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Values } from "../conflicts/resolver.ts";
 import { pretty } from "../json.ts";
-import { Failed, Time } from "../parts/small.tsx";
+import { Button, Failed, Time } from "../parts/small.tsx";
 import type { Task } from "./ask.ts";
 import { baseOf, changedSince, type Drafts, type Edits, namesIn, withBase } from "./drafts.ts";
 import type { FormEdits } from "./form-draft.ts";
@@ -88,9 +88,7 @@ export function DraftStatus({ draft, onDiscard }: { draft: Draft; onDiscard: () 
       ) : (
         <span class="quiet">Draft saved in this browser.</span>
       )}
-      <button type="button" onClick={onDiscard}>
-        Discard draft
-      </button>
+      <Button onClick={onDiscard}>Discard draft</Button>
     </div>
   );
 }

@@ -4,6 +4,7 @@ import { TenantFilter } from "../access/tenants.tsx";
 import { change, usePlace } from "../address.ts";
 import { FilterBar, SelectFilter, TextFilter, TimeFilter } from "../parts/filter.tsx";
 import { ProcessInput } from "../parts/process-input.tsx";
+import { Button } from "../parts/small.tsx";
 import { DATES, defaultSort, RANGE_PARAMETERS, SORTS, type TaskFilter } from "./filter.ts";
 import { TaskSearch } from "./search.tsx";
 
@@ -24,14 +25,13 @@ export function TaskFilters({ filter }: { filter: TaskFilter }) {
   return (
     <FilterBar names={FILTER_PARAMETERS}>
       <TaskSearch />
-      <button
-        type="button"
+      <Button
         class="task-fold"
         aria-expanded={showsFields}
         onClick={() => setShowsFields(!showsFields)}
       >
         Filters{fields > 0 && <span class="count">{fields}</span>}
-      </button>
+      </Button>
       <TenantFilter />
       <ProcessInput
         label="Process"
@@ -55,13 +55,9 @@ export function TaskFilters({ filter }: { filter: TaskFilter }) {
         empty={SORTS.get(defaultSort(list)) ?? ""}
         options={sorts.filter(([it]) => it !== defaultSort(list) || it === query.get("sort"))}
       />
-      <button
-        type="button"
-        aria-expanded={showsRanges}
-        onClick={() => setShowsRanges(!showsRanges)}
-      >
+      <Button aria-expanded={showsRanges} onClick={() => setShowsRanges(!showsRanges)}>
         Dates and priority{ranges > 0 && <span class="count">{ranges}</span>}
-      </button>
+      </Button>
       {showsRanges && (
         <div class="row task-ranges">
           {DATES.map(({ name, title }) => (

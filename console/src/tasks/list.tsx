@@ -7,7 +7,7 @@ import type { JobBasedUserTask } from "../api/schema.ts";
 import { Empty } from "../cluster/health.tsx";
 import { draftChanges } from "../draft-store.ts";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading, Nothing, Time } from "../parts/small.tsx";
+import { Button, Failed, Loading, Nothing, Time } from "../parts/small.tsx";
 import { JOB_SEARCH, namesOf, TASK_SEARCH, type Task } from "./ask.ts";
 import type { Drafts } from "./drafts.ts";
 import {
@@ -158,12 +158,9 @@ export function TaskList({ filter, list: { tasks, jobs, rows }, open, drafts, li
       {searches.some((it) => it.isLoading) && <Loading />}
       {firstJob && rows.findIndex((it) => it.isJob) > ROWS_IN_VIEW && (
         <p class="padded">
-          <button
-            type="button"
-            onClick={() => document.getElementById(`task-${firstJob.userTaskKey}`)?.focus()}
-          >
+          <Button onClick={() => document.getElementById(`task-${firstJob.userTaskKey}`)?.focus()}>
             Go to job-based user tasks
-          </button>
+          </Button>
         </p>
       )}
       {tasks.map(part)}

@@ -6,7 +6,7 @@ import { searchAll } from "../api/paging.ts";
 import type { Definition } from "../api/types.ts";
 import { count } from "../format.ts";
 import { Dialog } from "../parts/dialog.tsx";
-import { Failed, Loading, Nothing } from "../parts/small.tsx";
+import { Button, Failed, Loading, Nothing } from "../parts/small.tsx";
 import { StartDialog } from "../processes/start.tsx";
 import { useInboxKeys } from "./keyboard.ts";
 
@@ -27,9 +27,9 @@ export function StartProcess({ onStarted }: { onStarted: (notice: string) => voi
   const close = () => setStep("closed");
   return (
     <>
-      <button type="button" ref={button} aria-keyshortcuts="n" onClick={() => setStep("choose")}>
+      <Button ref={button} aria-keyshortcuts="n" onClick={() => setStep("choose")}>
         Start a process
-      </button>
+      </Button>
       {step === "choose" && <Picker onChoose={setStep} onClose={close} />}
       {typeof step === "object" && (
         <StartDialog
@@ -87,13 +87,13 @@ function Picker({ onChoose, onClose }: PickerProps) {
         <ul class="plain startable">
           {matches?.slice(0, SHOWN_MAX).map((it) => (
             <li key={it.processDefinitionKey}>
-              <button type="button" onClick={() => onChoose(it)}>
+              <Button onClick={() => onChoose(it)}>
                 <b>{nameOf(it)}</b>
                 <span class="quiet">
                   {it.processDefinitionId}
                   {access.tenantOf(it) && `, tenant ${it.tenantId}`}
                 </span>
-              </button>
+              </Button>
             </li>
           ))}
         </ul>

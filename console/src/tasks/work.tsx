@@ -8,6 +8,7 @@ import { ChangedError, type Resolution, replacements, type Values } from "../con
 import { children, isSameJson, object, objectFault, pretty } from "../json.ts";
 import { Icon } from "../parts/icon.tsx";
 import { JsonEditor } from "../parts/json-editor.tsx";
+import { Button } from "../parts/small.tsx";
 import {
   claim,
   complete,
@@ -187,8 +188,7 @@ export function Work({ page, me, drafts, onLeave, onChange, onAction, onRestart 
         <footer class="stack">
           <div class="row task-actions">
             {isEditable && (
-              <button
-                type="button"
+              <Button
                 class="main"
                 ref={button}
                 disabled={isBlocked}
@@ -198,7 +198,7 @@ export function Work({ page, me, drafts, onLeave, onChange, onAction, onRestart 
                 onClick={() => submit()}
               >
                 <Icon name="done" /> Complete and next
-              </button>
+              </Button>
             )}
             <Assignment
               task={task}

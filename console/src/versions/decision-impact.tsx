@@ -9,7 +9,7 @@ import { READ_DEFINITION, READ_INSTANCE } from "../decisions/queries.ts";
 import { type Decision, readDecisions } from "../decisions/table.ts";
 import { count, many } from "../format.ts";
 import { useFirstRows } from "../parts/more.tsx";
-import { LoadingOrFailed, Time } from "../parts/small.tsx";
+import { Button, LoadingOrFailed, Time } from "../parts/small.tsx";
 import { checkDecision, type Outcome } from "./impact.ts";
 import "./versions.css";
 
@@ -93,9 +93,9 @@ function OneDecision({
           {data.length === max && `Only the latest ${count(max)} were read.`}
         </span>
         {data.length === max && max < CHECKED_MANY && (
-          <button type="button" onClick={() => setMax(CHECKED_MANY)}>
+          <Button onClick={() => setMax(CHECKED_MANY)}>
             Check the latest {count(CHECKED_MANY)}
-          </button>
+          </Button>
         )}
       </div>
       {[...Map.groupBy(unknown, (it) => it.reason)].map(([reason, them]) => (

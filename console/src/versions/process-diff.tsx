@@ -11,7 +11,7 @@ import { count, many } from "../format.ts";
 import { allKeys, PLAN_MAX } from "../instances/list.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
-import { Failed, LoadingOrFailed, Nothing } from "../parts/small.tsx";
+import { Button, Failed, LoadingOrFailed, Nothing } from "../parts/small.tsx";
 import { FileDiff } from "./file-diff.tsx";
 import { type ElementChange, type Kind, processChanges } from "./process-changes.ts";
 
@@ -116,9 +116,9 @@ function Changes({
               ))}
             </tbody>
           </table>
-          <button type="button" class="bare" onClick={() => show(id)}>
+          <Button class="bare" onClick={() => show(id)}>
             Show in the diagrams
-          </button>
+          </Button>
         </details>
       ))}
     </section>
@@ -154,14 +154,9 @@ function Migration({ from, to }: Props) {
         </PageLink>
       </span>
       {canMigrate && (
-        <button
-          type="button"
-          class="main"
-          disabled={select.isPending}
-          onClick={() => select.mutate()}
-        >
+        <Button class="main" disabled={select.isPending} onClick={() => select.mutate()}>
           Migrate {active > PLAN_MAX && `the first ${count(PLAN_MAX)} `}to version {to.version}
-        </button>
+        </Button>
       )}
       <Failed error={select.error} />
       {keys && (

@@ -8,7 +8,7 @@ import { many } from "../../format.ts";
 import { labelsOf } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
 import { Icon } from "../../parts/icon.tsx";
-import { Failed } from "../../parts/small.tsx";
+import { Button, Failed } from "../../parts/small.tsx";
 import { incidentKeys, stateAfter } from "../../repair/outcome.ts";
 import { OutcomeLine } from "../../repair/outcome-line.tsx";
 import { JsonField, variablesFault } from "../json-field.tsx";
@@ -99,20 +99,19 @@ export function ModifyPanel({ page, model, selection, draft, onClose }: Props) {
           {endDate === null ? "Nothing changes until you apply." : "The instance has ended."}
         </span>
         <span class="end" />
-        <button type="button" onClick={discard}>
+        <Button onClick={discard}>
           {cancels.data ? "Keep running" : steps.length > 0 ? "Discard" : "Close"}
-        </button>
-        <button type="button" disabled={!isValid || check.isPending} onClick={() => check.mutate()}>
+        </Button>
+        <Button disabled={!isValid || check.isPending} onClick={() => check.mutate()}>
           Check
-        </button>
-        <button
-          type="button"
+        </Button>
+        <Button
           class={cancels.data ? "main danger" : "main"}
           disabled={!isValid || !cancels.isSuccess || apply.isPending}
           onClick={() => apply.mutate()}
         >
           {cancels.data ? "Apply and cancel instance" : "Apply"}
-        </button>
+        </Button>
       </footer>
     </section>
   );
@@ -157,23 +156,17 @@ function Planned({ step, number, text, onChange }: PlannedProps) {
       <div class="row">
         <span>{text}</span>
         {step.kind !== "end" && !hasEditor && (
-          <button
-            type="button"
+          <Button
             class="bare"
             aria-label={`Set variables in change ${number}`}
             onClick={() => setIsOpen(true)}
           >
             <Icon name="edit" /> Set variables
-          </button>
+          </Button>
         )}
-        <button
-          type="button"
-          class="bare"
-          aria-label={`Undo change ${number}`}
-          onClick={() => onChange()}
-        >
+        <Button class="bare" aria-label={`Undo change ${number}`} onClick={() => onChange()}>
           <Icon name="close" /> Undo
-        </button>
+        </Button>
       </div>
       {hasEditor && (
         <JsonField

@@ -8,7 +8,7 @@ import { count } from "../../format.ts";
 import { activationObstacle, ancestorsOf } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
 import { MorePages } from "../../parts/more.tsx";
-import { Failed } from "../../parts/small.tsx";
+import { Button, Failed } from "../../parts/small.tsx";
 import { BODY, ELEMENTS, keyOf, pathText, usePaths } from "../scopes.ts";
 import { NO_SELECTION, type Selection } from "../selection.ts";
 import { activeBodies, tokenCount, tokensAndJoins } from "../tokens.ts";
@@ -80,29 +80,23 @@ function Source({ page, model, labels, selection, draft }: Props) {
           <option value="one">Only {token.label}</option>
         </select>
       )}
-      <button
-        type="button"
-        disabled={!canTake}
-        onClick={() => draft.setPending({ kind: "move", ...source })}
-      >
+      <Button disabled={!canTake} onClick={() => draft.setPending({ kind: "move", ...source })}>
         Move {tokenWord}
-      </button>
-      <button
-        type="button"
+      </Button>
+      <Button
         disabled={!canTake}
         onClick={() => draft.setSteps([...draft.steps, { kind: "end", ...source }])}
       >
         Cancel {tokenWord}
-      </button>
-      <button
-        type="button"
+      </Button>
+      <Button
         disabled={!element || obstacle !== undefined}
         onClick={() =>
           chooseTarget(page, model, draft, { kind: "start", from: "", to: id, variables: "" })
         }
       >
         Add token
-      </button>
+      </Button>
       <span class="quiet">
         {!element && "Click an element in the diagram, or select one token in the history."}
         {isPlanned ? "A change of this token is planned." : obstacle}
@@ -167,16 +161,13 @@ function Target({ page, model, labels, draft, step }: Props & { step: Step }) {
           onChange={(it) => draft.setPending({ ...step, ancestor: it })}
         />
       )}
-      <button
-        type="button"
+      <Button
         disabled={!target || obstacle !== undefined || (scope !== undefined && !ancestor)}
         onClick={() => chooseTarget(page, model, draft, step)}
       >
         {step.kind === "move" ? "Move here" : "Add here"}
-      </button>
-      <button type="button" onClick={() => draft.setPending(undefined)}>
-        Back
-      </button>
+      </Button>
+      <Button onClick={() => draft.setPending(undefined)}>Back</Button>
       <span class={obstacle ? "warned" : "quiet"} role="status">
         {obstacle ??
           (scope ? "Choose the scope that gets the token." : "Click the target in the diagram.")}

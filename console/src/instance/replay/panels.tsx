@@ -7,7 +7,7 @@ import { count } from "../../format.ts";
 import { nameOf } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
 import { useFirstRows } from "../../parts/more.tsx";
-import { Key, Nothing, Time } from "../../parts/small.tsx";
+import { Button, Key, Nothing, Time } from "../../parts/small.tsx";
 import { causeOf, titleOf } from "./describe.ts";
 import { type Change, elementOf, type Frame, type State } from "./frames.ts";
 import type { Step } from "./steps.ts";
@@ -73,14 +73,9 @@ function variable({ after }: Change, { model, scopeIds, onFind }: PanelProps): C
   const scope = scopeIds.get(scopeKey ?? "");
   return (
     <>
-      <button
-        type="button"
-        class="bare link"
-        title="List its changes"
-        onClick={() => onFind(name ?? "")}
-      >
+      <Button class="bare link" title="List its changes" onClick={() => onFind(name ?? "")}>
         {name}
-      </button>
+      </Button>
       {scopeKey !== processInstanceKey && (
         <span class="quiet" title={`Scope ${scopeKey}`}>
           {" "}
@@ -92,14 +87,9 @@ function variable({ after }: Change, { model, scopeIds, onFind }: PanelProps): C
 }
 
 const stepButton = ({ frame }: Change, { onMove }: PanelProps): ComponentChildren => (
-  <button
-    type="button"
-    class="bare link"
-    aria-label={`Go to step ${frame + 1}`}
-    onClick={() => onMove(frame)}
-  >
+  <Button class="bare link" aria-label={`Go to step ${frame + 1}`} onClick={() => onMove(frame)}>
     {count(frame + 1)}
-  </button>
+  </Button>
 );
 
 function previous({ before, after }: Change): ComponentChildren {

@@ -7,7 +7,7 @@ import type { InstancePage } from "../../api/types.ts";
 import { Diagram } from "../../diagram/diagram.tsx";
 import { count } from "../../format.ts";
 import type { Model } from "../../model/model.ts";
-import { Failed, Loading, Nothing } from "../../parts/small.tsx";
+import { Button, Failed, Loading, Nothing } from "../../parts/small.tsx";
 import { deriveSteps } from "./derive.ts";
 import { titleOf } from "./describe.ts";
 import { elementOf, framesOf, stateAt } from "./frames.ts";
@@ -55,9 +55,7 @@ export function Replay({ page, model }: Props) {
       {(isDerived ? elements.data : recorded.data)?.hasMore && (
         <p class="told warned row">
           Only the beginning of this long history is loaded.
-          <button type="button" onClick={() => setMax(max + LOAD_STEP)}>
-            Load more
-          </button>
+          <Button onClick={() => setMax(max + LOAD_STEP)}>Load more</Button>
         </p>
       )}
       {steps ? (
@@ -104,9 +102,9 @@ function Coverage({ coverage, process, hasSteps, wantsTokens }: CoverageProps) {
           ? "Some steps were not recorded, and the replay continues with the state after them."
           : "The recording was interrupted, so the last step may not be the instance's latest state."}
       </span>
-      <button type="button" onClick={() => change({ tokens: wantsTokens ? "" : "1", replay: "1" })}>
+      <Button onClick={() => change({ tokens: wantsTokens ? "" : "1", replay: "1" })}>
         {wantsTokens ? "Replay the recorded steps" : "Replay all tokens, without variables"}
-      </button>
+      </Button>
     </div>
   );
 }
@@ -216,19 +214,13 @@ function Slider({ at, length, title, onMove }: SliderProps) {
   };
   return (
     <div class="row padded slider">
-      <button type="button" onClick={play}>
-        {isPlaying ? "Pause" : "Play"}
-      </button>
-      <button type="button" aria-label="Previous step" onClick={() => onMove(Math.max(0, at - 1))}>
+      <Button onClick={play}>{isPlaying ? "Pause" : "Play"}</Button>
+      <Button aria-label="Previous step" onClick={() => onMove(Math.max(0, at - 1))}>
         ‹
-      </button>
-      <button
-        type="button"
-        aria-label="Next step"
-        onClick={() => onMove(Math.min(length - 1, at + 1))}
-      >
+      </Button>
+      <Button aria-label="Next step" onClick={() => onMove(Math.min(length - 1, at + 1))}>
         ›
-      </button>
+      </Button>
       <input
         type="range"
         aria-label="Step"

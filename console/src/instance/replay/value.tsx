@@ -3,7 +3,7 @@ import { useQuery } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
 import { pretty } from "../../json.ts";
 import { Dialog } from "../../parts/dialog.tsx";
-import { Copy, LoadingOrFailed } from "../../parts/small.tsx";
+import { Button, Copy, LoadingOrFailed } from "../../parts/small.tsx";
 import { TextDiff } from "../../versions/text-diff.tsx";
 import { type Step, wholeValue } from "./steps.ts";
 
@@ -23,9 +23,9 @@ export function Value({ step, before }: Props) {
   return (
     <>
       <span class="value">{text.slice(0, SHORT_MAX)}…</span>{" "}
-      <button type="button" class="bare link" onClick={() => setIsOpen(true)}>
+      <Button class="bare link" onClick={() => setIsOpen(true)}>
         {before ? "Show difference" : "Show all"}
-      </button>
+      </Button>
       {isOpen && (
         <Dialog title={step.name ?? "Submitted variables"} onClose={() => setIsOpen(false)}>
           <Whole step={step} before={before} />

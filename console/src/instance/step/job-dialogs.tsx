@@ -8,7 +8,7 @@ import type { ElementInstance, ProcessInstance } from "../../api/types.ts";
 import { errorCatchers } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
 import { TextField } from "../../parts/form.tsx";
-import { Failed, Time } from "../../parts/small.tsx";
+import { Button, Failed, Time } from "../../parts/small.tsx";
 import { isActivated } from "../jobs.ts";
 import { CommandDialog, type CommandProps } from "./command-dialog.tsx";
 import { completeJob, failJob, readJob, throwError } from "./commands.ts";
@@ -120,13 +120,7 @@ function Catchers({ instance, model, element, onChoose }: CatchersProps) {
     <>
       {catchers?.map(({ id, name, error: code }) => (
         <li key={id} class="row">
-          {code ? (
-            <button type="button" onClick={() => onChoose(code)}>
-              {code}
-            </button>
-          ) : (
-            "Any code"
-          )}
+          {code ? <Button onClick={() => onChoose(code)}>{code}</Button> : "Any code"}
           <span class="quiet">
             is caught by "{name}" in {process}
           </span>

@@ -12,7 +12,7 @@ import { moment } from "../../format.ts";
 import { elementsIn, nameOf } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
 import { MorePages, useFirstRows } from "../../parts/more.tsx";
-import { Failed, Loading } from "../../parts/small.tsx";
+import { Button, Failed, Loading } from "../../parts/small.tsx";
 import { incidentKeys, stateAfter } from "../../repair/outcome.ts";
 import { OutcomeLine } from "../../repair/outcome-line.tsx";
 import { isBlocked } from "../jobs.ts";
@@ -88,9 +88,9 @@ export function StepPanel({ page, model, selection, onClose }: Props) {
               <span class="end row">
                 {isRunning &&
                   commandsOf(wait, page).map(([title, Dialog]) => (
-                    <button type="button" key={title} onClick={() => open(Dialog, wait)}>
+                    <Button key={title} onClick={() => open(Dialog, wait)}>
                       {title}
-                    </button>
+                    </Button>
                   ))}
               </span>
             </li>
@@ -120,9 +120,7 @@ export function StepPanel({ page, model, selection, onClose }: Props) {
           isRunning={isRunning}
           onAdvance={(timer) => open(ClockDialog, timer, nameOf(model, timer.elementId))}
         />
-        <button type="button" onClick={onClose}>
-          Close
-        </button>
+        <Button onClick={onClose}>Close</Button>
       </footer>
       {opened && (
         <opened.Dialog
@@ -233,16 +231,11 @@ function Clock({
     <>
       <Failed error={next.error ?? reset.error} />
       {reset.isSuccess && <span role="status">The clock was reset.</span>}
-      <button
-        type="button"
-        title="Returns the whole server to real time"
-        onClick={() => reset.mutate()}
-      >
+      <Button title="Returns the whole server to real time" onClick={() => reset.mutate()}>
         Reset server clock
-      </button>
+      </Button>
       {timer && (
-        <button
-          type="button"
+        <Button
           title={`Due at ${moment(dueOf(timer))}`}
           onClick={() => {
             reset.reset();
@@ -250,7 +243,7 @@ function Clock({
           }}
         >
           Advance to next timer
-        </button>
+        </Button>
       )}
     </>
   );
