@@ -9,7 +9,7 @@ import { count, duration, many } from "../format.ts";
 import { NO_SELECTION } from "../instance/selection.ts";
 import { pretty } from "../json.ts";
 import { MorePages } from "../parts/more.tsx";
-import { Button, Failed, Loading, Time } from "../parts/small.tsx";
+import { Button, Failed, Loading, Pairs, Time } from "../parts/small.tsx";
 import {
   type AgentInstance,
   type Block,
@@ -138,14 +138,7 @@ function Configuration({ item: { model, systemPrompt, tools } }: { item: History
       {tools.length > 0 && (
         <details>
           <summary>{many(tools.length, "tool")}</summary>
-          <dl class="pairs">
-            {tools.map((it) => (
-              <div key={it.name}>
-                <dt class="value">{it.name}</dt>
-                <dd>{it.description}</dd>
-              </div>
-            ))}
-          </dl>
+          <Pairs of={tools.map((it) => [it.name, it.description])} termClass="value" />
         </details>
       )}
     </>

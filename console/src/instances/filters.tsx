@@ -9,7 +9,7 @@ import { suggestProcesses, useVersions, versionLabel } from "../api/ask.ts";
 import { fromDateInput, fullMoment } from "../format.ts";
 import { useErrorMessage } from "../home/causes.ts";
 import { FilterBar } from "../parts/filter.tsx";
-import { SelectField } from "../parts/form.tsx";
+import { optionsOf, SelectField } from "../parts/form.tsx";
 import { Button, CrossButton } from "../parts/small.tsx";
 import { type Filter, STATES } from "./filter.ts";
 
@@ -64,6 +64,7 @@ export function ProcessField({ value, tenant }: { value: string; tenant: string 
     enabled: useAccess().canProcess("READ_PROCESS_DEFINITION"),
     placeholderData: (before) => before,
   });
+  const names = new Map(offered.data?.items.map((it) => [it.processDefinitionId, it.name ?? ""]));
   const apply = (process: string) => change({ process, version: "", element: "" });
   return (
     <label class="field">
@@ -77,22 +78,13 @@ export function ProcessField({ value, tenant }: { value: string; tenant: string 
         onInput={(event) => {
           const text = event.currentTarget.value;
           setTyped(text);
-          if (offered.data?.items.some((it) => it.processDefinitionId === text) || text === "")
-            apply(text);
+          if (names.has(text) || text === "") apply(text);
         }}
         onChange={(event) =>
           event.currentTarget.value !== value && apply(event.currentTarget.value)
         }
       />
-      <datalist id={list}>
-        {[...new Map(offered.data?.items.map((it) => [it.processDefinitionId, it.name]))].map(
-          ([id, name]) => (
-            <option key={id} value={id}>
-              {name ?? ""}
-            </option>
-          ),
-        )}
-      </datalist>
+      <datalist id={list}>{optionsOf(names)}</datalist>
     </label>
   );
 }
@@ -150,11 +142,7 @@ function MoreFilter({ where }: { where: readonly string[] }) {
           value={kind}
           onChange={(event) => setKind(event.currentTarget.value as typeof kind)}
         >
-          {Object.entries(MORE).map(([id, { title }]) => (
-            <option key={id} value={id}>
-              {title}
-            </option>
-          ))}
+          {optionsOf(Object.entries(MORE).map(([id, { title }]) => [id, title]))}
         </select>
         <input
           {...(isDate ? { type: "date" as const } : {})}

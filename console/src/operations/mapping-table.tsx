@@ -1,6 +1,7 @@
 /** The mapping as a table: everything that the diagrams offer, for the keyboard and for screen readers. */
 import { useState } from "preact/hooks";
 import { count, many } from "../format.ts";
+import { optionsOf } from "../parts/form.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { compatibleTargets, type Row } from "./mapping.ts";
 import type { MappingProps } from "./mapping-diagrams.tsx";
@@ -55,11 +56,7 @@ function Rows({ label, rows, to, selected, onSelect, onMap }: Props & { label: s
                   onChange={(event) => onMap(source.id, event.currentTarget.value)}
                 >
                   <option value="">not mapped</option>
-                  {compatibleTargets(source, to).map((it) => (
-                    <option key={it.id} value={it.id}>
-                      {labelOf(it)}
-                    </option>
-                  ))}
+                  {optionsOf(compatibleTargets(source, to).map((it) => [it.id, labelOf(it)]))}
                 </select>
               </td>
               <td>

@@ -3,6 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef } from "preact/hooks";
 import { change, type Query, usePlace } from "../address.ts";
 import { fromDateInput, toDateTimeInput, words } from "../format.ts";
+import { optionsOf } from "./form.tsx";
 import { Button } from "./small.tsx";
 
 interface FieldProps {
@@ -95,11 +96,7 @@ export function SelectFilter({ name, title, resets, options, empty = "all" }: Se
         onChange={(event) => change({ ...resets, [name]: event.currentTarget.value })}
       >
         <option value="">{empty}</option>
-        {options.map(([option, label]) => (
-          <option key={option} value={option}>
-            {label}
-          </option>
-        ))}
+        {optionsOf(options)}
         {/* An unknown value from a link still filters, so it stays visible. */}
         {value !== "" && !options.some(([it]) => it === value) && <option>{value}</option>}
       </select>

@@ -51,12 +51,18 @@ export function SelectField({ label, options, onChange, children, ...select }: S
       {label}
       <select {...select} onChange={(event) => onChange(event.currentTarget.value)}>
         {children}
-        {options.map(([value, text]) => (
-          <option key={value} value={value}>
-            {text}
-          </option>
-        ))}
+        {optionsOf(options)}
       </select>
     </label>
   );
 }
+
+/** The options of a `<select>` or `<datalist>`. */
+export const optionsOf = (
+  options: Iterable<readonly [value: string | number, label: ComponentChildren]>,
+) =>
+  [...options].map(([value, label]) => (
+    <option key={value} value={value}>
+      {label}
+    </option>
+  ));

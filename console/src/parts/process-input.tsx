@@ -3,6 +3,7 @@ import { useQuery } from "@tanstack/preact-query";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { suggestProcesses } from "../api/ask.ts";
+import { optionsOf } from "./form.tsx";
 
 interface Props {
   label: string;
@@ -51,13 +52,7 @@ export function ProcessInput({ label, value, tenant, placeholder, onChange }: Pr
           onChange={(event) => apply(event.currentTarget.value.trim())}
         />
       </label>
-      <datalist id={list}>
-        {[...names].map(([id, name]) => (
-          <option key={id} value={id}>
-            {name}
-          </option>
-        ))}
-      </datalist>
+      <datalist id={list}>{optionsOf(names)}</datalist>
     </>
   );
 }

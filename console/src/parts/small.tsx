@@ -107,14 +107,15 @@ export const LoadingOrFailed = (props: { error: unknown; children?: ComponentChi
 interface PairsProps {
   of: readonly (readonly [term: ComponentChildren, value: ComponentChildren])[];
   class?: string;
+  termClass?: string;
   valueClass?: string;
 }
 
-export const Pairs = ({ of, class: style = "pairs", valueClass }: PairsProps) => (
+export const Pairs = ({ of, class: style = "pairs", termClass, valueClass }: PairsProps) => (
   <dl class={style}>
     {of.map(([term, value], at) => (
       <div key={at}>
-        <dt>{term}</dt>
+        <dt class={termClass}>{term}</dt>
         <dd class={valueClass}>{value}</dd>
       </div>
     ))}

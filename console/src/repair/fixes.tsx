@@ -1,5 +1,6 @@
 /** The inputs for variables that are set before a retry, each with its current value and a preview. */
 import { count } from "../format.ts";
+import { optionsOf } from "../parts/form.tsx";
 import { Button, Failed } from "../parts/small.tsx";
 import { TYPES, typeOf, typesOf, type ValueType } from "./typed-value.ts";
 import type { Fix, FixDraft, FixRow } from "./use-fixes.ts";
@@ -58,11 +59,7 @@ function Inputs({ row, onChange }: { row: FixRow; onChange: (fix: Partial<Fix>) 
         <option value="" disabled>
           type
         </option>
-        {TYPES.map((it) => (
-          <option key={it} value={it}>
-            {it}
-          </option>
-        ))}
+        {optionsOf(TYPES.map((it) => [it, it]))}
       </select>
     </div>
   );

@@ -35,7 +35,7 @@ interface Notice {
   path: string;
 }
 
-export function Inbox({ task }: { task: string | undefined }) {
+export function Inbox({ task }: { task?: string }) {
   const client = useQueryClient();
   const { path, query } = usePlace();
   const access = useAccess();

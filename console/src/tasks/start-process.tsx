@@ -6,6 +6,7 @@ import { searchAll } from "../api/paging.ts";
 import type { Definition } from "../api/types.ts";
 import { count } from "../format.ts";
 import { Dialog } from "../parts/dialog.tsx";
+import { TextField } from "../parts/form.tsx";
 import { Button, Failed, Loading, Nothing } from "../parts/small.tsx";
 import { StartDialog } from "../processes/start.tsx";
 import { useInboxKeys } from "./keyboard.ts";
@@ -77,10 +78,7 @@ function Picker({ onChoose, onClose }: PickerProps) {
           if (matches?.[0]) onChoose(matches[0]);
         }}
       >
-        <label class="field">
-          Name or ID
-          <input autofocus value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
-        </label>
+        <TextField label="Name or ID" autofocus value={typed} onInput={setTyped} />
         <Failed error={error} />
         {!data && !error && <Loading />}
         {matches?.length === 0 && <Nothing>No matching process that you may start.</Nothing>}

@@ -7,7 +7,7 @@ import { TenantLabel } from "../access/tenants.tsx";
 import { go } from "../address.ts";
 import { useModel } from "../api/ask.ts";
 import { Diagram } from "../diagram/diagram.tsx";
-import { Failed, Loading, Time } from "../parts/small.tsx";
+import { Failed, Loading, Pairs, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { namesOf, readTask, type Task, useTask } from "./ask.ts";
 import type { Drafts } from "./drafts.ts";
@@ -140,16 +140,6 @@ function Facts({ task }: { task: Task }) {
     "Candidate groups": task.candidateGroups.join(", "),
     "Candidate users": task.candidateUsers.join(", "),
   };
-  return (
-    <dl class="task-facts">
-      {Object.entries(facts)
-        .filter(([, value]) => value)
-        .map(([name, value]) => (
-          <div key={name}>
-            <dt class="quiet">{name}</dt>
-            <dd>{value}</dd>
-          </div>
-        ))}
-    </dl>
-  );
+  const known = Object.entries(facts).filter(([, value]) => value);
+  return <Pairs class="task-facts" termClass="quiet" of={known} />;
 }

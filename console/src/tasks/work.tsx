@@ -8,7 +8,7 @@ import { ChangedError, type Resolution, replacements, type Values } from "../con
 import { children, isSameJson, object, objectFault, pretty } from "../json.ts";
 import { Icon } from "../parts/icon.tsx";
 import { JsonEditor } from "../parts/json-editor.tsx";
-import { Button } from "../parts/small.tsx";
+import { Button, Pairs } from "../parts/small.tsx";
 import {
   claim,
   complete,
@@ -263,16 +263,7 @@ function Unrecorded({ variables }: Pick<TaskPage, "variables">) {
 
 function VariableList({ variables }: Pick<TaskPage, "variables">) {
   return (
-    <dl class="pairs">
-      {variables.map((it) => (
-        <div key={it.name}>
-          <dt>{it.name}</dt>
-          <dd>
-            <pre>{pretty(it.value)}</pre>
-          </dd>
-        </div>
-      ))}
-    </dl>
+    <Pairs of={variables.map((it) => [it.name, <pre key={it.name}>{pretty(it.value)}</pre>])} />
   );
 }
 

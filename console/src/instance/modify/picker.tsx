@@ -7,6 +7,7 @@ import type { ElementInstance, InstancePage } from "../../api/types.ts";
 import { count } from "../../format.ts";
 import { activationObstacle, ancestorsOf } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
+import { optionsOf } from "../../parts/form.tsx";
 import { MorePages } from "../../parts/more.tsx";
 import { Button, Failed } from "../../parts/small.tsx";
 import { BODY, ELEMENTS, keyOf, pathText, usePaths } from "../scopes.ts";
@@ -188,12 +189,7 @@ interface ElementListProps {
 function ElementList({ label, labels, active, value, onChange }: ElementListProps) {
   const sorted = [...labels].sort(([, one], [, other]) => one.localeCompare(other));
   const groups = Map.groupBy(sorted, ([id]) => Boolean(active?.(id)));
-  const options = (hasTokens: boolean) =>
-    groups.get(hasTokens)?.map(([id, text]) => (
-      <option key={id} value={id}>
-        {text}
-      </option>
-    ));
+  const options = (hasTokens: boolean) => optionsOf(groups.get(hasTokens) ?? []);
   return (
     <select
       aria-label={label}
@@ -250,13 +246,7 @@ function ScopeList({ page, model, scope, value, onChange }: ScopeListProps) {
         <option value="" disabled>
           Choose a scope…
         </option>
-        {keys
-          .filter((key) => paths.data?.[key])
-          .map((key) => (
-            <option key={key} value={key}>
-              {labelOf(key)}
-            </option>
-          ))}
+        {optionsOf(keys.filter((key) => paths.data?.[key]).map((key) => [key, labelOf(key)]))}
       </select>
       <MorePages list={list} what="scopes" />
       <Failed error={list.error ?? paths.error} />
