@@ -19,6 +19,7 @@ import { KEYS, useKeys } from "./keys.ts";
 import { Navigation, PLACES, placesOf } from "./navigation.tsx";
 import { Dialog } from "./parts/dialog.tsx";
 import { lazy } from "./parts/lazy.tsx";
+import { useListener } from "./parts/listener.ts";
 import { Button, Nothing, Pairs } from "./parts/small.tsx";
 import { useZone, ZoneSwitch } from "./parts/zone.tsx";
 import { SearchField } from "./search/field.tsx";
@@ -204,11 +205,7 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
 /** The server is gone: says since when. Pages keep what they show. */
 function Lost() {
   const [since, setSince] = useState(reach.lostSince);
-  useEffect(() => {
-    const told = () => setSince(reach.lostSince);
-    reach.addEventListener("change", told);
-    return () => reach.removeEventListener("change", told);
-  }, []);
+  useListener(reach, "change", () => setSince(reach.lostSince));
   if (!since) return null;
   return (
     <p class="lost" role="alert">

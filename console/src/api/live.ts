@@ -4,6 +4,7 @@
  */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useIsLocked } from "../access/context.ts";
+import { useListener } from "../parts/listener.ts";
 import { request } from "./client.ts";
 
 /** How often a page asks when no stream tells it. */
@@ -150,10 +151,6 @@ function listen(address: string, changed: () => void): () => void {
 /** Whether changes are told at once. */
 export function useIsLive(): boolean {
   const [isLive, setIsLive] = useState(lost === 0);
-  useEffect(() => {
-    const told = () => setIsLive(lost === 0);
-    streams.addEventListener("change", told);
-    return () => streams.removeEventListener("change", told);
-  }, []);
+  useListener(streams, "change", () => setIsLive(lost === 0));
   return isLive;
 }

@@ -4,6 +4,7 @@
  */
 import type { ComponentChildren, RefObject } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useListener } from "../parts/listener.ts";
 import { Button, Loading } from "../parts/small.tsx";
 import type { ElementBadge } from "./badges.ts";
 import { type Drawn, draw } from "./draw.ts";
@@ -156,10 +157,8 @@ function useMarkers(drawn: Drawn | undefined, markers: readonly Marker[]): void 
 
 function useIsFullScreen(element: RefObject<HTMLElement | null>): boolean {
   const [isFullScreen, setIsFullScreen] = useState(false);
-  useEffect(() => {
-    const changed = () => setIsFullScreen(document.fullscreenElement === element.current);
-    document.addEventListener("fullscreenchange", changed);
-    return () => document.removeEventListener("fullscreenchange", changed);
-  }, [element]);
+  useListener(document, "fullscreenchange", () =>
+    setIsFullScreen(document.fullscreenElement === element.current),
+  );
   return isFullScreen;
 }

@@ -1,19 +1,16 @@
 /** The time zone switch in the header. */
-import { useEffect, useId, useState } from "preact/hooks";
+import { useId, useState } from "preact/hooks";
 import { offsetName } from "../format.ts";
 import { chooseZone, chosenZone, isZone, LOCAL, zoneChanges } from "../zone.ts";
 import { ConfirmFooter, Dialog } from "./dialog.tsx";
 import { Form } from "./form.tsx";
+import { useListener } from "./listener.ts";
 import { Button, Failed } from "./small.tsx";
 
 /** The chosen time zone. A `useMemo` that formats times lists it as a dependency. */
 export function useZone(): string {
   const [zone, setZone] = useState(chosenZone);
-  useEffect(() => {
-    const update = () => setZone(chosenZone());
-    zoneChanges.addEventListener("change", update);
-    return () => zoneChanges.removeEventListener("change", update);
-  }, []);
+  useListener(zoneChanges, "change", () => setZone(chosenZone()));
   return zone;
 }
 

@@ -1,7 +1,8 @@
 /** Takes files to deploy. */
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { address } from "../address.ts";
+import { useListener } from "../parts/listener.ts";
 import { Button } from "../parts/small.tsx";
 import { KINDS } from "./deploy.ts";
 import { DeployDialog } from "./deploy-dialog.tsx";
@@ -11,29 +12,22 @@ export function DropField() {
   const [files, setFiles] = useState<File[]>();
   const [isOver, setIsOver] = useState(false);
   const chooser = useRef<HTMLInputElement>(null);
-  useEffect(() => {
-    const has = (event: DragEvent) => event.dataTransfer?.types.includes("Files") ?? false;
-    const over = (event: DragEvent) => {
-      if (!has(event)) return;
-      event.preventDefault();
-      setIsOver(true);
-    };
-    const left = (event: DragEvent) => event.relatedTarget === null && setIsOver(false);
-    const dropped = (event: DragEvent) => {
-      if (!has(event)) return;
-      event.preventDefault();
-      setIsOver(false);
-      setFiles([...(event.dataTransfer?.files ?? [])]);
-    };
-    addEventListener("dragover", over);
-    addEventListener("dragleave", left);
-    addEventListener("drop", dropped);
-    return () => {
-      removeEventListener("dragover", over);
-      removeEventListener("dragleave", left);
-      removeEventListener("drop", dropped);
-    };
-  }, []);
+  const has = (event: DragEvent) => event.dataTransfer?.types.includes("Files") ?? false;
+  const over = (event: DragEvent) => {
+    if (!has(event)) return;
+    event.preventDefault();
+    setIsOver(true);
+  };
+  const left = (event: DragEvent) => event.relatedTarget === null && setIsOver(false);
+  const dropped = (event: DragEvent) => {
+    if (!has(event)) return;
+    event.preventDefault();
+    setIsOver(false);
+    setFiles([...(event.dataTransfer?.files ?? [])]);
+  };
+  useListener(window, "dragover", over);
+  useListener(window, "dragleave", left);
+  useListener(window, "drop", dropped);
   return (
     <div class={`drop ${isOver ? "over" : ""}`}>
       <p>

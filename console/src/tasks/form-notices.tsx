@@ -1,6 +1,7 @@
 /** What a form holds or refers to, but cannot show. */
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { children, inexactNumbers } from "../json.ts";
+import { useListener } from "../parts/listener.ts";
 
 const LISTED_MAX = 10;
 const CHARS_MAX = 200;
@@ -55,14 +56,11 @@ export function UnshownValues({ values, isReadOnly }: UnshownProps) {
 /** The images and frames that the content security policy has blocked since this was mounted. */
 export function BlockedContent() {
   const [blocked, setBlocked] = useState<readonly string[]>([]);
-  useEffect(() => {
-    const add = ({ effectiveDirective, blockedURI }: SecurityPolicyViolationEvent) => {
-      if (!["img-src", "frame-src"].includes(effectiveDirective)) return;
-      setBlocked((all) => [...new Set([...all, blockedURI])]);
-    };
-    document.addEventListener("securitypolicyviolation", add);
-    return () => document.removeEventListener("securitypolicyviolation", add);
-  }, []);
+  const add = ({ effectiveDirective, blockedURI }: SecurityPolicyViolationEvent) => {
+    if (!["img-src", "frame-src"].includes(effectiveDirective)) return;
+    setBlocked((all) => [...new Set([...all, blockedURI])]);
+  };
+  useListener(document, "securitypolicyviolation", add);
   if (blocked.length === 0) return null;
   return (
     <section class="told warned stack" aria-label="Blocked content">
