@@ -9,6 +9,7 @@ export type {
   DecisionInstance,
   ElementCount,
   ElementInstance,
+  Form as FormSchema,
   Incident,
   InstancesByProcessStatistic as ProcessCount,
   InstancesByVersionStatistic as VersionCount,

@@ -6,7 +6,7 @@ import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
 import { useModel } from "../api/ask.ts";
 import { findAll, isPartial, usePaged } from "../api/paging.ts";
-import type { ElementInstance, InstancePage } from "../api/types.ts";
+import type { ElementInstance } from "../api/types.ts";
 import { words } from "../format.ts";
 import type { Model } from "../model/model.ts";
 import { MorePages } from "../parts/more.tsx";
@@ -22,7 +22,7 @@ import {
   type Scope,
   usePaths,
 } from "./scopes.ts";
-import type { Selection } from "./selection.ts";
+import type { SelectionProps } from "./selection.ts";
 import { notes, Scale } from "./timeline.ts";
 
 const FILTERS = { all: {}, active: { state: "ACTIVE" }, failed: { hasIncident: true } };
@@ -35,13 +35,7 @@ const AUTO_OPEN_MAX = 3;
 
 const byKey = (order: "ASC" | "DESC") => [{ field: "elementInstanceKey", order }];
 
-interface Props {
-  page: InstancePage;
-  model: Model | undefined;
-  selection: Selection;
-}
-
-export function History({ page, model, selection }: Props) {
+export function History({ page, model, selection }: SelectionProps) {
   const [kind, setKind] = useState<keyof typeof FILTERS>("all");
   const [text, setText] = useState("");
   const instance = page.instance.processInstanceKey;
@@ -84,7 +78,7 @@ export function History({ page, model, selection }: Props) {
 }
 
 /** The element instances whose name or id contains the text, from all scopes. */
-function Matches({ page, model, text }: Omit<Props, "selection"> & { text: string }) {
+function Matches({ page, model, text }: Omit<SelectionProps, "selection"> & { text: string }) {
   const { instance, filter } = useTree();
   // The server's patterns are case-sensitive, so the names are matched here.
   const known = [

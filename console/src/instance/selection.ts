@@ -2,7 +2,7 @@
 import { useQuery } from "@tanstack/preact-query";
 import { address, type Query, usePlace } from "../address.ts";
 import { post } from "../api/client.ts";
-import type { ElementInstance, Found, Incident } from "../api/types.ts";
+import type { ElementInstance, Found, Incident, InstancePage } from "../api/types.ts";
 import type { Model } from "../model/model.ts";
 import { BODY, ELEMENTS, keyOf, modelIdOf, type Path, usePaths } from "./scopes.ts";
 
@@ -66,3 +66,10 @@ const NO_PATH: Path = [];
 /** The page of an incident's instance, with the repair open. */
 export const repairAddress = (it: Incident): string =>
   address(["instances", it.processInstanceKey], { ...selecting(it), repair: it.incidentKey });
+
+/** The props of the panels that follow the selection. */
+export interface SelectionProps {
+  page: InstancePage;
+  model: Model | undefined;
+  selection: Selection;
+}

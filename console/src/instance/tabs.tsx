@@ -20,11 +20,11 @@ import { lazy } from "../parts/lazy.tsx";
 import { More } from "../parts/more.tsx";
 import { Failed, Pairs, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
-import { type Column, Table } from "../parts/table.tsx";
+import { type Column, Table, type TableProps } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
 import { isActivated } from "./jobs.ts";
 import { BODY, pathText } from "./scopes.ts";
-import { NO_SELECTION, type Selection } from "./selection.ts";
+import { NO_SELECTION, type SelectionProps } from "./selection.ts";
 import { Variables } from "./variables.tsx";
 
 const Agents = lazy(async () => (await import("../agents/agents.tsx")).Agents);
@@ -38,13 +38,12 @@ const hasAgents = (page: InstancePage, model: Model | undefined): boolean =>
   [...(model?.elements.values() ?? [])].some((it) => it.isAgent) ||
   page.jobs.items.some((it) => it.type.startsWith("io.camunda.agenticai:aiagent"));
 
-interface Props {
-  page: InstancePage;
-  model: Model | undefined;
-  selection: Selection;
-}
-
-export function Details({ page, model, selection, onMore }: Props & { onMore: () => void }) {
+export function Details({
+  page,
+  model,
+  selection,
+  onMore,
+}: SelectionProps & { onMore: () => void }) {
   const { element } = selection;
   // The jobs and subscriptions of a multi-instance activity belong to its iterations.
   const key = selection.path?.at(-1)?.element.type === BODY ? undefined : selection.key;
@@ -147,7 +146,7 @@ export function Details({ page, model, selection, onMore }: Props & { onMore: ()
   );
 }
 
-function Selected({ model, selection: { element, key, path } }: Props) {
+function Selected({ model, selection: { element, key, path } }: SelectionProps) {
   if (!element && !key) return null;
   const missing = key ? `No element instance ${key} in this instance` : "Not reached";
   return (
@@ -184,15 +183,7 @@ const LISTS: Partial<
   }),
 };
 
-interface ListProps<T> {
-  label: string;
-  rows: readonly T[];
-  columns: readonly Column<T>[];
-  keyOf: (row: T) => string;
-  what: string;
-}
-
-function List<T>({ what, ...table }: ListProps<T>) {
+function List<T>({ what, ...table }: TableProps<T> & { what: string }) {
   return table.rows.length === 0 ? <Empty what={what} /> : <Table {...table} />;
 }
 
@@ -259,7 +250,7 @@ const CALLED: readonly Column<ProcessInstance>[] = [
   { title: "Started", kind: "narrow", cell: (it) => <Time at={it.startDate} /> },
 ];
 
-function ModelFacts({ page, model, selection: { element } }: Props) {
+function ModelFacts({ page, model, selection: { element } }: SelectionProps) {
   const it = element ? model?.elements.get(element) : undefined;
   const file = `/v2/process-definitions/${page.instance.processDefinitionKey}/xml`;
   return (

@@ -6,18 +6,17 @@ import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
 import { get } from "../api/client.ts";
 import { usePaged } from "../api/paging.ts";
-import type { InstancePage, Variable } from "../api/types.ts";
+import type { Variable } from "../api/types.ts";
 import { Empty } from "../cluster/health.tsx";
 import { DocumentLinks } from "../documents/link.tsx";
 import { documentsIn, REFERENCE_MARKER } from "../documents/reference.ts";
 import { useKeys } from "../keys.ts";
-import type { Model } from "../model/model.ts";
 import { Icon } from "../parts/icon.tsx";
 import { MorePages } from "../parts/more.tsx";
 import { Button, Copy, Failed, Loading } from "../parts/small.tsx";
 import { equality } from "../search/condition.ts";
 import { BODY, keyOf, scopeName, VARIABLES } from "./scopes.ts";
-import type { Selection } from "./selection.ts";
+import type { SelectionProps } from "./selection.ts";
 import { VariableEditor } from "./variable-editor.tsx";
 
 export { setVariables } from "./variable-editor.tsx";
@@ -33,13 +32,7 @@ interface VariableScope {
   isEditable: boolean;
 }
 
-interface Props {
-  page: InstancePage;
-  model: Model | undefined;
-  selection: Selection;
-}
-
-export function Variables({ page: { instance }, model, selection }: Props) {
+export function Variables({ page: { instance }, model, selection }: SelectionProps) {
   const [edited, setEdited] = useState<Variable | "new">();
   const table = useRef<HTMLTableElement>(null);
   const canUpdate = useAccess().canProcess("UPDATE_PROCESS_INSTANCE", instance.processDefinitionId);

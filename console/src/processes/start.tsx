@@ -6,13 +6,13 @@ import { useAccess } from "../access/context.ts";
 import { canOpen } from "../access/pages.ts";
 import { address, go } from "../address.ts";
 import { get, post, Raw } from "../api/client.ts";
-import type { Definition, ProcessInstance } from "../api/types.ts";
+import type { Definition, FormSchema, ProcessInstance } from "../api/types.ts";
 import { member, objectFault } from "../json.ts";
 import { Dialog } from "../parts/dialog.tsx";
 import { Form, TextField } from "../parts/form.tsx";
 import { JsonEditor } from "../parts/json-editor.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
-import { type FormHandle, type FormSchema, FormView } from "../tasks/form.tsx";
+import { type FormHandle, FormView } from "../tasks/form.tsx";
 
 export function StartDialog({
   definition,

@@ -3,8 +3,7 @@
 import { useQuery } from "@tanstack/preact-query";
 import { call, get, post, Raw } from "../api/client.ts";
 import { searchAll } from "../api/paging.ts";
-import type { UserTask, Variable } from "../api/types.ts";
-import type { FormSchema } from "./form.tsx";
+import type { FormSchema, UserTask, Variable } from "../api/types.ts";
 
 /** A native or job-based user task. For the latter, `userTaskKey` is the job's key. */
 export type Task = Omit<

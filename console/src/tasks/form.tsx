@@ -13,13 +13,6 @@ import type { FormEdits } from "./form-draft.ts";
 import { BlockedContent, RoundedNumbers, UnshownValues } from "./form-notices.tsx";
 import "./form.css";
 
-export interface FormSchema {
-  formKey: string;
-  formId?: string;
-  /** JSON text. */
-  schema: string;
-}
-
 export interface FormHandle {
   /**
    * Uploads the chosen files, and returns what was filled in. Returns nothing when a field has a fault, which

@@ -2,10 +2,9 @@
 import { callForText, get, post } from "../api/client.ts";
 import { searchAll } from "../api/paging.ts";
 import type { JobBasedUserTask } from "../api/schema.ts";
-import type { ElementInstance, Found, Variable } from "../api/types.ts";
+import type { ElementInstance, FormSchema, Found, Variable } from "../api/types.ts";
 import { JOB_SEARCH, type Task, type TaskPage } from "./ask.ts";
 import { DEFAULT_PRIORITY } from "./filter.ts";
-import type { FormSchema } from "./form.tsx";
 
 const EMBEDDED_FORM = "camunda-forms:bpmn:";
 

@@ -6,6 +6,7 @@ import { TenantLabel } from "../access/tenants.tsx";
 import { address, change, changed, usePlace } from "../address.ts";
 import { useVersions } from "../api/ask.ts";
 import { parameter } from "../api/parameters.ts";
+import type { Definition } from "../api/types.ts";
 import { READ_DEFINITION, useDecisionDefinitions } from "../decisions/queries.ts";
 import { SelectField } from "../parts/form.tsx";
 import { LoadingOrFailed, Nothing } from "../parts/small.tsx";
@@ -48,11 +49,7 @@ export function VersionsPage() {
   );
 }
 
-interface Version {
-  version: number;
-  name: string | null;
-  tenantId: string;
-}
+type Version = Pick<Definition, "version" | "name" | "tenantId">;
 
 interface Props<T> {
   id: string;

@@ -17,7 +17,7 @@ import { incidentKeys, stateAfter } from "../../repair/outcome.ts";
 import { OutcomeLine } from "../../repair/outcome-line.tsx";
 import { isBlocked } from "../jobs.ts";
 import { activeWithin, pathText, usePaths } from "../scopes.ts";
-import { NO_SELECTION, type Selection } from "../selection.ts";
+import { NO_SELECTION, type Selection, type SelectionProps } from "../selection.ts";
 import { awaited } from "../waits.tsx";
 import type { CommandProps } from "./command-dialog.tsx";
 import { dueOf, type ReadEffect, readTimers, WAIT_STATES } from "./commands.ts";
@@ -27,10 +27,7 @@ import { CompleteDialog, FailDialog, ThrowDialog } from "./job-dialogs.tsx";
 /** Rows per page; the panel shares the screen with the diagram. */
 const PAGE = 5;
 
-interface Props {
-  page: InstancePage;
-  model: Model | undefined;
-  selection: Selection;
+interface Props extends SelectionProps {
   onClose: () => void;
 }
 
