@@ -67,3 +67,7 @@ export function TenantLabel({ of }: { of: { tenantId: string } }) {
 
 export const tenantColumns = (access: Access): Column<{ tenantId: string | null }>[] =>
   access.session.multiTenancy ? [{ title: "Tenant", cell: (it) => it.tenantId }] : [];
+
+/** The same, but left out on small screens. */
+export const narrowTenantColumns: typeof tenantColumns = (access) =>
+  tenantColumns(access).map((it) => ({ ...it, kind: "narrow" }));

@@ -1,7 +1,7 @@
 /** The audit log: who did what, when, from where, and with which result. */
 
 import { useAccess } from "../access/context.ts";
-import { TenantFilter, tenantColumns } from "../access/tenants.tsx";
+import { narrowTenantColumns, TenantFilter } from "../access/tenants.tsx";
 import { change, changed, usePlace } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
 import type { AuditLog as Entry } from "../api/schema.ts";
@@ -91,10 +91,7 @@ export function AuditLog() {
           <Table
             label="Audit log"
             rows={rows}
-            columns={[
-              ...COLUMNS,
-              ...tenantColumns(access).map((it) => ({ ...it, kind: "narrow" as const })),
-            ]}
+            columns={[...COLUMNS, ...narrowTenantColumns(access)]}
             keyOf={(it) => it.auditLogKey}
             sort={query.get("sort") ?? "-time"}
           />

@@ -3,6 +3,7 @@ import { useInfiniteQuery } from "@tanstack/preact-query";
 import { useEffect, useState } from "preact/hooks";
 import { changed } from "../address.ts";
 import { callForText } from "../api/client.ts";
+import { joined } from "../api/paging.ts";
 import { DocumentLinks } from "../documents/link.tsx";
 import { documentsIn } from "../documents/reference.ts";
 import { count, duration, many } from "../format.ts";
@@ -56,10 +57,7 @@ function useHistory({ agentInstanceKey, lastUpdatedDate }: AgentInstance, hasDis
     initialPageParam: {},
     getNextPageParam: ({ items, page }): object | undefined =>
       items.length === PAGE_SIZE ? { after: page.endCursor } : undefined,
-    select: ({ pages }) => ({
-      items: pages.flatMap((it) => it.items),
-      page: pages[0]?.page ?? { totalItems: 0 },
-    }),
+    select: ({ pages }) => joined(pages),
     placeholderData: (before) => before,
   });
   // An agent reports while its process instance does not change.

@@ -109,7 +109,7 @@ export function usePaged<T>(
   });
 }
 
-const joined = <T>(pages: readonly Found<T>[]): Found<T> => ({
+export const joined = <T>(pages: readonly Found<T>[]): Found<T> => ({
   items: pages.flatMap((it) => it.items),
   page: pages[0]?.page ?? { totalItems: 0 },
 });

@@ -1,7 +1,7 @@
 /** The list of decision evaluations, which the API calls decision instances. */
 import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
-import { TenantFilter, tenantColumns } from "../access/tenants.tsx";
+import { narrowTenantColumns, TenantFilter } from "../access/tenants.tsx";
 import { address, usePlace } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
 import { parameter, sortBy, timeRange } from "../api/parameters.ts";
@@ -111,10 +111,7 @@ export function Evaluations() {
         list={list}
         label="Evaluations"
         what="evaluations"
-        columns={[
-          ...COLUMNS,
-          ...tenantColumns(access).map((it) => ({ ...it, kind: "narrow" as const })),
-        ]}
+        columns={[...COLUMNS, ...narrowTenantColumns(access)]}
         keyOf={(it) => it.decisionEvaluationInstanceKey}
         sort={sort}
       >

@@ -92,18 +92,15 @@ export function HomePage() {
   );
 }
 
+const instancesOf = (access: Access, it: ProcessCount, state?: string): string =>
+  address(["instances"], { process: it.processDefinitionId, tenant: access.tenantOf(it), state });
+
 const processColumns = (access: Access): Column<ProcessCount>[] => [
   {
     title: "Process",
     kind: "wide",
     cell: (it) => (
-      <a
-        href={address(["instances"], {
-          process: it.processDefinitionId,
-          tenant: access.tenantOf(it),
-        })}
-        title={it.processDefinitionId}
-      >
+      <a href={instancesOf(access, it)} title={it.processDefinitionId}>
         {it.latestProcessDefinitionName ?? it.processDefinitionId}
       </a>
     ),
@@ -119,14 +116,7 @@ const processColumns = (access: Access): Column<ProcessCount>[] => [
     kind: "number",
     cell: (it) =>
       it.activeInstancesWithIncidentCount > 0 ? (
-        <a
-          class="bad"
-          href={address(["instances"], {
-            process: it.processDefinitionId,
-            tenant: access.tenantOf(it),
-            state: "incident",
-          })}
-        >
+        <a class="bad" href={instancesOf(access, it, "incident")}>
           {count(it.activeInstancesWithIncidentCount)}
         </a>
       ) : (

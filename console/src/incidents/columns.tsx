@@ -1,7 +1,7 @@
 /** The columns of the incident list. */
 import type { ComponentChildren } from "preact";
 import type { Access } from "../access/access.ts";
-import { tenantColumns } from "../access/tenants.tsx";
+import { narrowTenantColumns } from "../access/tenants.tsx";
 import { address } from "../address.ts";
 import { useDefinition, useModel } from "../api/ask.ts";
 import type { Incident } from "../api/types.ts";
@@ -79,7 +79,7 @@ export function incidentColumns(
       kind: "narrow",
       cell: (it) => <ProcessName of={it} />,
     },
-    ...tenantColumns(access).map((it) => ({ ...it, kind: "narrow" as const })),
+    ...narrowTenantColumns(access),
     {
       title: "Process instance",
       sort: "processInstanceKey",

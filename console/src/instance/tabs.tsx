@@ -84,10 +84,8 @@ export function Details({
     called: page.called,
     model: undefined,
   }[open];
-  const search = LISTS[open]?.(
-    page.instance.processInstanceKey,
-    key ? { elementInstanceKey: key } : { elementId: element },
-  );
+  const selected = key ? { elementInstanceKey: key } : { elementId: element };
+  const search = listsOf(page.instance.processInstanceKey, selected)[open];
   const parts: Record<(typeof tabs)[number]["id"], () => preact.ComponentChildren> = {
     variables: () => <Variables page={page} model={model} selection={selection} />,
     agents: () => <Agents page={page} model={model} element={element} />,
@@ -160,28 +158,17 @@ function Selected({ model, selection: { element, key, path } }: SelectionProps) 
   );
 }
 
-/** The search behind a part, whose answer can be taken as a file. */
-const LISTS: Partial<
-  Record<string, (instance: string, selected: object) => { list: string; filter: object }>
-> = {
-  variables: (instance) => ({ list: "variables", filter: { processInstanceKey: instance } }),
-  jobs: (instance, selected) => ({
-    list: "jobs",
-    filter: { processInstanceKey: instance, ...selected },
-  }),
-  messages: (instance, selected) => ({
-    list: "message-subscriptions",
-    filter: { processInstanceKey: instance, ...selected },
-  }),
-  decisions: (instance) => ({
-    list: "decision-instances",
-    filter: { processInstanceKey: instance },
-  }),
-  called: (instance) => ({
-    list: "process-instances",
-    filter: { parentProcessInstanceKey: instance },
-  }),
-};
+/** The search behind each part, whose answer can be taken as a file. */
+const listsOf = (
+  processInstanceKey: string,
+  selected: object,
+): Partial<Record<string, { list: string; filter: object }>> => ({
+  variables: { list: "variables", filter: { processInstanceKey } },
+  jobs: { list: "jobs", filter: { processInstanceKey, ...selected } },
+  messages: { list: "message-subscriptions", filter: { processInstanceKey, ...selected } },
+  decisions: { list: "decision-instances", filter: { processInstanceKey } },
+  called: { list: "process-instances", filter: { parentProcessInstanceKey: processInstanceKey } },
+});
 
 function List<T>({ what, ...table }: TableProps<T> & { what: string }) {
   return table.rows.length === 0 ? <Empty what={what} /> : <Table {...table} />;

@@ -133,11 +133,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
       cell: (it) => (
         <Button
           class="bare"
-          aria-pressed={
-            it ===
-            (versions.data?.find(({ processDefinitionKey }) => processDefinitionKey === shown) ??
-              newest)
-          }
+          aria-pressed={it === (selected ?? newest)}
           onClick={() => setShown(it.processDefinitionKey)}
         >
           {it.version} {it.versionTag} {isDeleted(it) && "(deleted)"}
