@@ -19,7 +19,8 @@ import { KEYS, useKeys } from "./keys.ts";
 import { Navigation, PLACES, placesOf } from "./navigation.tsx";
 import { Dialog } from "./parts/dialog.tsx";
 import { lazy } from "./parts/lazy.tsx";
-import { Nothing, Pairs } from "./parts/small.tsx";
+import { useListener } from "./parts/listener.ts";
+import { Button, Nothing, Pairs } from "./parts/small.tsx";
 import { useZone, ZoneSwitch } from "./parts/zone.tsx";
 import { SearchField } from "./search/field.tsx";
 
@@ -188,15 +189,14 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
         </span>
       )}
       <ZoneSwitch />
-      <button
-        type="button"
+      <Button
         class="bare shortcuts"
         aria-label="Keyboard shortcuts"
         title="Keyboard shortcuts (?)"
         onClick={onKeys}
       >
         ?
-      </button>
+      </Button>
       <CurrentUser />
     </header>
   );
@@ -205,11 +205,7 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
 /** The server is gone: says since when. Pages keep what they show. */
 function Lost() {
   const [since, setSince] = useState(reach.lostSince);
-  useEffect(() => {
-    const told = () => setSince(reach.lostSince);
-    reach.addEventListener("change", told);
-    return () => reach.removeEventListener("change", told);
-  }, []);
+  useListener(reach, "change", () => setSince(reach.lostSince));
   if (!since) return null;
   return (
     <p class="lost" role="alert">
@@ -226,9 +222,7 @@ function Caught({ children }: { children: ComponentChildren }) {
   return (
     <div class="nothing" role="alert">
       <p>This page failed to render: {String((error as Error).message ?? error)}</p>
-      <button type="button" onClick={reset}>
-        Try again
-      </button>
+      <Button onClick={reset}>Try again</Button>
     </div>
   );
 }

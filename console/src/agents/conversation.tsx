@@ -3,13 +3,14 @@ import { useInfiniteQuery } from "@tanstack/preact-query";
 import { useEffect, useState } from "preact/hooks";
 import { changed } from "../address.ts";
 import { callForText } from "../api/client.ts";
+import { joined } from "../api/paging.ts";
 import { DocumentLinks } from "../documents/link.tsx";
 import { documentsIn } from "../documents/reference.ts";
 import { count, duration, many } from "../format.ts";
 import { NO_SELECTION } from "../instance/selection.ts";
 import { pretty } from "../json.ts";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading, Time } from "../parts/small.tsx";
+import { Button, Failed, Loading, Pairs, Time } from "../parts/small.tsx";
 import {
   type AgentInstance,
   type Block,
@@ -56,10 +57,7 @@ function useHistory({ agentInstanceKey, lastUpdatedDate }: AgentInstance, hasDis
     initialPageParam: {},
     getNextPageParam: ({ items, page }): object | undefined =>
       items.length === PAGE_SIZE ? { after: page.endCursor } : undefined,
-    select: ({ pages }) => ({
-      items: pages.flatMap((it) => it.items),
-      page: pages[0]?.page ?? { totalItems: 0 },
-    }),
+    select: ({ pages }) => joined(pages),
     placeholderData: (before) => before,
   });
   // An agent reports while its process instance does not change.
@@ -138,14 +136,7 @@ function Configuration({ item: { model, systemPrompt, tools } }: { item: History
       {tools.length > 0 && (
         <details>
           <summary>{many(tools.length, "tool")}</summary>
-          <dl class="pairs">
-            {tools.map((it) => (
-              <div key={it.name}>
-                <dt class="value">{it.name}</dt>
-                <dd>{it.description}</dd>
-              </div>
-            ))}
-          </dl>
+          <Pairs of={tools.map((it) => [it.name, it.description])} termClass="value" />
         </details>
       )}
     </>
@@ -174,9 +165,7 @@ function Text({ text, isCode = false }: { text: string; isCode?: boolean }) {
     <div class={isCode ? "said value" : "said"} dir="auto">
       {isCut ? `${text.slice(0, PREVIEW_CHARS)}… ` : text}
       {isCut && (
-        <button type="button" onClick={() => setIsWhole(true)}>
-          Show all {count(text.length)} characters
-        </button>
+        <Button onClick={() => setIsWhole(true)}>Show all {count(text.length)} characters</Button>
       )}
     </div>
   );

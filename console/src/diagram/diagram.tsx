@@ -4,7 +4,8 @@
  */
 import type { ComponentChildren, RefObject } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { Loading } from "../parts/small.tsx";
+import { useListener } from "../parts/listener.ts";
+import { Button, Loading } from "../parts/small.tsx";
 import type { ElementBadge } from "./badges.ts";
 import { type Drawn, draw } from "./draw.ts";
 import { contentHeight } from "./geometry.ts";
@@ -99,15 +100,14 @@ export function Diagram(props: Props) {
   );
 
   const control = (text: string, title: string, action: () => unknown) => (
-    <button
-      type="button"
+    <Button
       class="bare"
       title={title}
       aria-label={text.length === 1 ? title : undefined}
       onClick={action}
     >
       {text}
-    </button>
+    </Button>
   );
   return (
     <section class="diagram" aria-label={label} ref={frame}>
@@ -157,10 +157,8 @@ function useMarkers(drawn: Drawn | undefined, markers: readonly Marker[]): void 
 
 function useIsFullScreen(element: RefObject<HTMLElement | null>): boolean {
   const [isFullScreen, setIsFullScreen] = useState(false);
-  useEffect(() => {
-    const changed = () => setIsFullScreen(document.fullscreenElement === element.current);
-    document.addEventListener("fullscreenchange", changed);
-    return () => document.removeEventListener("fullscreenchange", changed);
-  }, [element]);
+  useListener(document, "fullscreenchange", () =>
+    setIsFullScreen(document.fullscreenElement === element.current),
+  );
   return isFullScreen;
 }

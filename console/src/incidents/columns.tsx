@@ -1,12 +1,12 @@
 /** The columns of the incident list. */
 import type { ComponentChildren } from "preact";
 import type { Access } from "../access/access.ts";
-import { tenantColumns } from "../access/tenants.tsx";
+import { narrowTenantColumns } from "../access/tenants.tsx";
 import { address } from "../address.ts";
 import { useDefinition, useModel } from "../api/ask.ts";
 import type { Incident } from "../api/types.ts";
 import { words } from "../format.ts";
-import { Time } from "../parts/small.tsx";
+import { Button, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import type { Column } from "../parts/table.tsx";
 import { hasInstance, isActive } from "./retry.ts";
@@ -79,7 +79,7 @@ export function incidentColumns(
       kind: "narrow",
       cell: (it) => <ProcessName of={it} />,
     },
-    ...tenantColumns(access).map((it) => ({ ...it, kind: "narrow" as const })),
+    ...narrowTenantColumns(access),
     {
       title: "Process instance",
       sort: "processInstanceKey",
@@ -100,12 +100,7 @@ export function incidentColumns(
     onRetry !== undefined && {
       title: "Actions",
       kind: "action",
-      cell: (it) =>
-        canRetry(access, it) && (
-          <button type="button" onClick={() => onRetry(it)}>
-            Retry
-          </button>
-        ),
+      cell: (it) => canRetry(access, it) && <Button onClick={() => onRetry(it)}>Retry</Button>,
     },
   ];
   return columns.filter((it) => it !== false);

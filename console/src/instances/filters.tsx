@@ -9,8 +9,8 @@ import { suggestProcesses, useVersions, versionLabel } from "../api/ask.ts";
 import { fromDateInput, fullMoment } from "../format.ts";
 import { useErrorMessage } from "../home/causes.ts";
 import { FilterBar } from "../parts/filter.tsx";
-import { SelectField } from "../parts/form.tsx";
-import { Icon } from "../parts/icon.tsx";
+import { optionsOf, SelectField } from "../parts/form.tsx";
+import { Button, CrossButton } from "../parts/small.tsx";
 import { type Filter, STATES } from "./filter.ts";
 
 export function Filters({
@@ -64,6 +64,7 @@ export function ProcessField({ value, tenant }: { value: string; tenant: string 
     enabled: useAccess().canProcess("READ_PROCESS_DEFINITION"),
     placeholderData: (before) => before,
   });
+  const names = new Map(offered.data?.items.map((it) => [it.processDefinitionId, it.name ?? ""]));
   const apply = (process: string) => change({ process, version: "", element: "" });
   return (
     <label class="field">
@@ -77,22 +78,13 @@ export function ProcessField({ value, tenant }: { value: string; tenant: string 
         onInput={(event) => {
           const text = event.currentTarget.value;
           setTyped(text);
-          if (offered.data?.items.some((it) => it.processDefinitionId === text) || text === "")
-            apply(text);
+          if (names.has(text) || text === "") apply(text);
         }}
         onChange={(event) =>
           event.currentTarget.value !== value && apply(event.currentTarget.value)
         }
       />
-      <datalist id={list}>
-        {[...new Map(offered.data?.items.map((it) => [it.processDefinitionId, it.name]))].map(
-          ([id, name]) => (
-            <option key={id} value={id}>
-              {name ?? ""}
-            </option>
-          ),
-        )}
-      </datalist>
+      <datalist id={list}>{optionsOf(names)}</datalist>
     </label>
   );
 }
@@ -115,14 +107,7 @@ function Chips({ filter, elementName }: { filter: Filter; elementName: (id: stri
       {chips.map(([what, text, without]) => (
         <span class="chip" key={`${what} ${text}`}>
           {what} {text}
-          <button
-            type="button"
-            class="bare"
-            aria-label={`Remove filter ${what} ${text}`}
-            onClick={() => change(without)}
-          >
-            <Icon name="close" />
-          </button>
+          <CrossButton label={`Remove filter ${what} ${text}`} onClick={() => change(without)} />
         </span>
       ))}
     </>
@@ -157,11 +142,7 @@ function MoreFilter({ where }: { where: readonly string[] }) {
           value={kind}
           onChange={(event) => setKind(event.currentTarget.value as typeof kind)}
         >
-          {Object.entries(MORE).map(([id, { title }]) => (
-            <option key={id} value={id}>
-              {title}
-            </option>
-          ))}
+          {optionsOf(Object.entries(MORE).map(([id, { title }]) => [id, title]))}
         </select>
         <input
           {...(isDate ? { type: "date" as const } : {})}
@@ -172,9 +153,7 @@ function MoreFilter({ where }: { where: readonly string[] }) {
           onInput={(event) => setText(event.currentTarget.value)}
           onKeyDown={(event) => event.key === "Enter" && add()}
         />
-        <button type="button" onClick={add}>
-          Apply filter
-        </button>
+        <Button onClick={add}>Apply filter</Button>
       </span>
     </div>
   );

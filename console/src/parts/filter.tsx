@@ -3,6 +3,8 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef } from "preact/hooks";
 import { change, type Query, usePlace } from "../address.ts";
 import { fromDateInput, toDateTimeInput, words } from "../format.ts";
+import { optionsOf } from "./form.tsx";
+import { Button } from "./small.tsx";
 
 interface FieldProps {
   /** The URL parameter. */
@@ -25,11 +27,7 @@ export function FilterBar({
   return (
     <form class="row filters" aria-label="Filter" onSubmit={(event) => event.preventDefault()}>
       {children}
-      {names.some((it) => query.has(it)) && (
-        <button type="button" onClick={reset}>
-          Reset filters
-        </button>
-      )}
+      {names.some((it) => query.has(it)) && <Button onClick={reset}>Reset filters</Button>}
     </form>
   );
 }
@@ -98,11 +96,7 @@ export function SelectFilter({ name, title, resets, options, empty = "all" }: Se
         onChange={(event) => change({ ...resets, [name]: event.currentTarget.value })}
       >
         <option value="">{empty}</option>
-        {options.map(([option, label]) => (
-          <option key={option} value={option}>
-            {label}
-          </option>
-        ))}
+        {optionsOf(options)}
         {/* An unknown value from a link still filters, so it stays visible. */}
         {value !== "" && !options.some(([it]) => it === value) && <option>{value}</option>}
       </select>
