@@ -107,84 +107,19 @@ impl Interval {
 
 /// Reads a duration; nothing if the text is not one.
 fn read(text: &str) -> Option<Interval> {
-    let (is_negative, rest) = match text.as_bytes().first()? {
-        b'-' => (true, text.get(1..)?),
-        b'+' => (false, text.get(1..)?),
-        _ => (false, text),
-    };
-    let body = rest.strip_prefix('P')?;
-    let (date, time) = match body.split_once('T') {
-        Some((_, "")) => return None,
-        Some((date, time)) => (date, time),
-        None if body.is_empty() => return None,
-        None => (body, ""),
-    };
-    let mut interval = Interval::default();
-    for (units, part) in [("YMWD", date), ("HMS", time)] {
-        let is_time = units == "HMS";
-        read_parts(part, units, |unit, whole, fraction_ms| {
-            match (is_time, unit) {
-                (false, 'Y') => add(&mut interval.months, whole, 12)?,
-                (false, 'M') => add(&mut interval.months, whole, 1)?,
-                (false, 'W') => add(&mut interval.days, whole, 7)?,
-                (false, 'D') => add(&mut interval.days, whole, 1)?,
-                (true, 'H') => add(&mut interval.time_ms, whole, 3_600_000)?,
-                (true, 'M') => add(&mut interval.time_ms, whole, 60_000)?,
-                (true, 'S') => add(&mut interval.time_ms, whole, 1_000)?,
-                _ => return None,
-            }
-            // Only seconds have a fraction.
-            add(&mut interval.time_ms, fraction_ms, 1)
-        })?;
-    }
-    interval.times(if is_negative { -1 } else { 1 })
-}
-
-fn add(total: &mut i64, whole: i64, factor: i64) -> Option<()> {
-    *total = total.checked_add(whole.checked_mul(factor)?)?;
-    Some(())
-}
-
-/// Reads `12H-5M1.5S`: numbers with a unit each, units in the given order, each at most once.
-fn read_parts(
-    part: &str,
-    units: &str,
-    mut take: impl FnMut(char, i64, i64) -> Option<()>,
-) -> Option<()> {
-    let mut rest = part;
-    let mut units_left = units;
-    while !rest.is_empty() {
-        let number_end = rest.find(|character: char| character.is_ascii_alphabetic())?;
-        let unit = rest.get(number_end..)?.chars().next()?;
-        let (whole, fraction_ms) = read_number(rest.get(..number_end)?, unit == 'S')?;
-        let unit_at = units_left.find(unit)?;
-        units_left = units_left.get(unit_at + 1..)?;
-        take(unit, whole, fraction_ms)?;
-        rest = rest.get(number_end + 1..)?;
-    }
-    Some(())
-}
-
-/// A whole number and, for seconds, the milliseconds of its fraction, both with the sign.
-fn read_number(text: &str, may_have_fraction: bool) -> Option<(i64, i64)> {
-    let (sign, digits) = match text.as_bytes().first()? {
-        b'-' => (-1, text.get(1..)?),
-        b'+' => (1, text.get(1..)?),
-        _ => (1, text),
-    };
-    let (whole, fraction) = match digits.split_once(['.', ',']) {
-        Some(_) if !may_have_fraction => return None,
-        Some((whole, fraction)) if fraction.len() <= 9 => (whole, fraction),
-        Some(_) => return None,
-        None => (digits, ""),
-    };
-    let is_number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
-    if whole.is_empty() || !is_number(whole) || !is_number(fraction) {
+    // Unlike FEEL, a timer may have a decimal comma, and only its seconds have decimal places, even if they are 0.
+    let text = text.replace(',', ".");
+    let is_seconds = |fraction: &str| fraction.trim_start_matches(char::is_numeric) == "S";
+    if !text.split('.').skip(1).all(is_seconds) {
         return None;
     }
-    let whole: i64 = whole.parse().ok()?;
-    let nanoseconds: i64 = format!("{fraction:0<9}").parse().ok()?;
-    // Rounded up: nothing is due early.
-    let milliseconds = (sign * nanoseconds + 999_999).div_euclid(1_000_000);
-    Some((sign * whole, milliseconds))
+    let duration = skep_feel::temporal::parse_duration(&text)?;
+    // Rounded up, so that nothing is due early. The leading sign applies after that.
+    let sign = if text.starts_with('-') { -1 } else { 1 };
+    let time_ms = sign * (sign * duration.exact.as_nanos() + 999_999).div_euclid(1_000_000);
+    Some(Interval {
+        months: duration.months,
+        days: duration.days,
+        time_ms: time_ms.try_into().ok()?,
+    })
 }

@@ -128,6 +128,7 @@ mod intervals {
     fn with_signs() {
         assert_eq!(parts("-PT1M"), (0, 0, -60_000));
         assert_eq!(parts("PT-1.5S"), (0, 0, -1_500));
+        assert_eq!((parts("-PT0.0004S").2, parts("PT-0.0004S").2), (-1, 0));
         assert_eq!(parts("-P1DT-1H"), (0, -1, 3_600_000));
         assert_eq!(parts("+P+1D"), (0, 1, 0));
     }
@@ -149,6 +150,7 @@ mod intervals {
             "PT1M1H",
             "PT1H1H",
             "P1.5D",
+            "P1.0D",
             "PT1.5H",
             "PT1.S1",
             "PT.5S",
