@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::cluster::api::ApiError;
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Rejection {
     pub(crate) status: StatusCode,
     pub(crate) detail: String,
@@ -19,7 +19,13 @@ pub(crate) struct Rejection {
 
 impl Rejection {
     pub(crate) fn new(status: StatusCode, detail: impl Into<String>) -> Self {
-        Self { status, detail: detail.into(), ..Self::default() }
+        Self {
+            status,
+            detail: detail.into(),
+            cause: None,
+            challenge: None,
+            may_have_been_applied: false,
+        }
     }
 
     pub(crate) fn unauthorized(detail: &str) -> Self {
