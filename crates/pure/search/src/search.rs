@@ -4,55 +4,42 @@ use std::cmp::Ordering;
 
 use super::value::{Cell, Value, is_like};
 
-/// A search in one table.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct Search {
-    /// What every row fulfils.
-    #[prost(message, repeated, tag = "1")]
-    pub conditions: Vec<Condition>,
-    /// The order of the rows; the last field in it is different for each row.
-    #[prost(message, repeated, tag = "2")]
-    pub order: Vec<Order>,
-    /// Only rows behind this place: a value for each field of the order. Empty: from the first row on.
-    #[prost(message, repeated, tag = "3")]
-    pub after: Vec<Value>,
-    /// Rows that are wanted; an answer may have fewer and says that there are more.
-    #[prost(uint32, tag = "4")]
-    pub limit: u32,
-    /// Up to how many rows that fulfil the conditions are counted, before and behind the page; 0: none.
-    #[prost(uint64, tag = "5")]
-    pub count_max: u64,
-    /// When there are any of these: every row fulfils one of them, too.
-    #[prost(message, repeated, tag = "6")]
-    pub any: Vec<Alternative>,
-}
+skep_protocol::messages! {
+    /// A search in one table.
+    pub struct Search {
+        /// What every row fulfils.
+        pub conditions: Vec<Condition> = 1,
+        /// The order of the rows; the last field in it is different for each row.
+        pub order: Vec<Order> = 2,
+        /// Only rows behind this place: a value for each field of the order. Empty: from the first row on.
+        pub after: Vec<Value> = 3,
+        /// Rows that are wanted; an answer may have fewer and says that there are more.
+        pub limit: u32 = 4,
+        /// Up to how many rows that fulfil the conditions are counted, before and behind the page; 0: none.
+        pub count_max: u64 = 5,
+        /// When there are any of these: every row fulfils one of them, too.
+        pub any: Vec<Alternative> = 6,
+    }
 
-/// Conditions that hold together.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct Alternative {
-    /// All of them.
-    #[prost(message, repeated, tag = "1")]
-    pub conditions: Vec<Condition>,
-}
+    /// Conditions that hold together.
+    pub struct Alternative {
+        /// All of them.
+        pub conditions: Vec<Condition> = 1,
+    }
 
-/// What a field has to be.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct Condition {
-    /// Number of the field.
-    #[prost(int32, tag = "1")]
-    pub field: i32,
-    /// How it is compared.
-    #[prost(enumeration = "Test", tag = "2")]
-    pub test: i32,
-    /// With what: one value, or several for [`Test::In`] and [`Test::NotIn`].
-    #[prost(message, repeated, tag = "3")]
-    pub operands: Vec<Value>,
-    /// The variable whose value, as JSON, is meant; empty when the field itself is.
-    #[prost(string, tag = "4")]
-    pub variable: String,
-    /// The comparison of [`Test::Json`].
-    #[prost(enumeration = "Test", tag = "5")]
-    pub json_test: i32,
+    /// What a field has to be.
+    pub struct Condition {
+        /// Number of the field.
+        pub field: i32 = 1,
+        /// How it is compared.
+        pub test: i32 = 2 [enum = Test],
+        /// With what: one value, or several for [`Test::In`] and [`Test::NotIn`].
+        pub operands: Vec<Value> = 3,
+        /// The variable whose value, as JSON, is meant; empty when the field itself is.
+        pub variable: String = 4,
+        /// The comparison of [`Test::Json`].
+        pub json_test: i32 = 5 [enum = Test],
+    }
 }
 
 /// Ways to compare.
@@ -124,15 +111,15 @@ impl Test {
     }
 }
 
-/// A field that rows are ordered by.
-#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
-pub struct Order {
-    /// Number of the field.
-    #[prost(int32, tag = "1")]
-    pub field: i32,
-    /// The greatest first.
-    #[prost(bool, tag = "2")]
-    pub descending: bool,
+skep_protocol::messages! {
+    /// A field that rows are ordered by.
+    #[derive(Copy, Eq)]
+    pub struct Order {
+        /// Number of the field.
+        pub field: i32 = 1,
+        /// The greatest first.
+        pub descending: bool = 2,
+    }
 }
 
 /// Something with fields that can be compared.

@@ -16,36 +16,31 @@ pub(crate) fn sequence_offset(timeline: Timeline) -> u64 {
     timeline.offset / POSITIONS_PER_SEQUENCE
 }
 
-/// How many records of a value type were exported.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-struct Count {
-    #[prost(uint32, tag = "1")]
-    value_type: u32,
-    #[prost(uint64, tag = "2")]
-    exported: u64,
-}
+skep_protocol::messages! {
+    /// How many records of a value type were exported.
+    #[derive(Eq)]
+    struct Count {
+        value_type: u32 = 1,
+        exported: u64 = 2,
+    }
 
-/// Records that are missing in what was exported, and are still to be told.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub(crate) struct Missing {
-    /// Position of the first one.
-    #[prost(uint64, tag = "1")]
-    pub(crate) first: u64,
-    /// Position of the last one.
-    #[prost(uint64, tag = "2")]
-    pub(crate) last: u64,
-}
+    /// Records that are missing in what was exported, and are still to be told.
+    #[derive(Eq)]
+    pub(crate) struct Missing {
+        /// Position of the first one.
+        pub(crate) first: u64 = 1,
+        /// Position of the last one.
+        pub(crate) last: u64 = 2,
+    }
 
-/// See the module.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub(crate) struct Progress {
-    #[prost(message, repeated, tag = "1")]
-    counts: Vec<Count>,
-    #[prost(message, optional, tag = "2")]
-    pub(crate) missing: Option<Missing>,
-    /// How often it began anew because an operator wanted it.
-    #[prost(uint64, tag = "3")]
-    pub(crate) resets: u64,
+    /// See the module.
+    #[derive(Eq)]
+    pub(crate) struct Progress {
+        counts: Vec<Count> = 1,
+        pub(crate) missing: Option<Missing> = 2,
+        /// How often it began anew because an operator wanted it.
+        pub(crate) resets: u64 = 3,
+    }
 }
 
 impl Progress {

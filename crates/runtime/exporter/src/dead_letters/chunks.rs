@@ -9,22 +9,18 @@ use prost::Message;
 use super::DeadLetter;
 use crate::limits::DEAD_LETTER_CHUNK_BYTES;
 
-/// One replicated value. Position and time identify its dead letter.
-#[derive(Clone, PartialEq, Eq, Message)]
-struct Chunk {
-    #[prost(uint64, tag = "1")]
-    position: u64,
-    #[prost(int64, tag = "2")]
-    rejected_at_ms: i64,
-    #[prost(uint64, tag = "3")]
-    index: u64,
-    #[prost(uint64, tag = "4")]
-    count: u64,
-    #[prost(bytes = "bytes", tag = "5")]
-    bytes: Bytes,
-    /// Not 0 in the value that is no dead letter, but the range of overtaken records from `position` to here.
-    #[prost(uint64, tag = "6")]
-    overtaken_to: u64,
+skep_protocol::messages! {
+    /// One replicated value. Position and time identify its dead letter.
+    #[derive(Eq)]
+    struct Chunk {
+        position: u64 = 1,
+        rejected_at_ms: i64 = 2,
+        index: u64 = 3,
+        count: u64 = 4,
+        bytes: Bytes = 5,
+        /// Not 0 in the value that is no dead letter, but the range of overtaken records from `position` to here.
+        overtaken_to: u64 = 6,
+    }
 }
 
 /// Allocates keys, and collects the writes that are not committed yet.

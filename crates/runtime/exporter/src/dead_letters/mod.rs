@@ -18,21 +18,19 @@ use tokio::sync::Notify;
 use crate::masks::Masks;
 use chunks::Chunks;
 
-/// A rejected record. The encoding is stored data.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub(crate) struct DeadLetter {
-    /// Export position of the record.
-    #[prost(uint64, tag = "1")]
-    pub(crate) position: u64,
-    /// Epoch milliseconds.
-    #[prost(int64, tag = "2")]
-    pub(crate) rejected_at_ms: i64,
-    /// The sink's response.
-    #[prost(string, tag = "3")]
-    pub(crate) reason: String,
-    /// The record as it was sent, with masks applied.
-    #[prost(string, tag = "4")]
-    pub(crate) json: String,
+skep_protocol::messages! {
+    /// A rejected record. The encoding is stored data.
+    #[derive(Eq)]
+    pub(crate) struct DeadLetter {
+        /// Export position of the record.
+        pub(crate) position: u64 = 1,
+        /// Epoch milliseconds.
+        pub(crate) rejected_at_ms: i64 = 2,
+        /// The sink's response.
+        pub(crate) reason: String = 3,
+        /// The record as it was sent, with masks applied.
+        pub(crate) json: String = 4,
+    }
 }
 
 /// The fields of a record that identify it to operators and sinks.
