@@ -27,22 +27,26 @@ pub struct SettingError(pub String);
 
 /// The settings of one exporter. Whoever reads one takes it out: what is left has no meaning.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Arguments(BTreeMap<String, Argument>);
+pub struct Arguments {
+    unread: BTreeMap<String, Argument>,
+    /// Values that have no effect, but that a release has accepted.
+    pub warnings: Vec<String>,
+}
 
 impl Arguments {
     /// Adds a setting; a later one of the same name wins.
     pub fn add(&mut self, name: &str, argument: Argument) {
-        self.0.insert(plain(name), argument);
+        self.unread.insert(plain(name), argument);
     }
 
     /// What nobody has read: the places of the settings.
     pub fn left(&self) -> impl Iterator<Item = &str> {
-        self.0.values().map(|argument| argument.place.as_str())
+        self.unread.values().map(|argument| argument.place.as_str())
     }
 
     /// Takes a text out; an empty one counts as none.
     pub fn text(&mut self, name: &str) -> Option<String> {
-        self.0.remove(&plain(name)).map(|it| it.value).filter(|value| !value.is_empty())
+        self.unread.remove(&plain(name)).map(|it| it.value).filter(|value| !value.is_empty())
     }
 
     /// Takes a text that has to be there.
@@ -64,7 +68,8 @@ impl Arguments {
         name: &str,
         read: impl FnOnce(&str) -> Result<T, String>,
     ) -> Result<Option<T>, SettingError> {
-        let Some(argument) = self.0.remove(&plain(name)).filter(|it| !it.value.is_empty()) else {
+        let Some(argument) = self.unread.remove(&plain(name)).filter(|it| !it.value.is_empty())
+        else {
             return Ok(None);
         };
         let read = read(&argument.value);
@@ -136,7 +141,7 @@ impl Arguments {
         let is_item = |known: &String, _: &mut Argument| {
             known.strip_prefix(&plain).is_some_and(|rest| rest.bytes().all(|c| c.is_ascii_digit()))
         };
-        let mut items: Vec<(String, Argument)> = self.0.extract_if(.., is_item).collect();
+        let mut items: Vec<(String, Argument)> = self.unread.extract_if(.., is_item).collect();
         items.sort_by_key(|(name, _)| (name.len(), name.clone()));
         let parts = items.iter().flat_map(|(_, argument)| argument.value.split(','));
         parts.map(str::trim).filter(|part| !part.is_empty()).map(str::to_owned).collect()

@@ -86,6 +86,13 @@ impl VariableRules {
         let exact = lists("name", "-exact");
         let (starts, ends) = (lists("name", "-start-with"), lists("name", "-end-with"));
         let types = lists("value-type", "");
+        let is_known = |name: &str| VARIABLE_TYPES.iter().any(|it| it.eq_ignore_ascii_case(name));
+        for name in types.wanted.iter().chain(&types.unwanted).filter(|it| !is_known(it)) {
+            let known = VARIABLE_TYPES.join(", ");
+            arguments.warnings.push(format!(
+                "the variable type '{name}' matches no variable; use one of {known}"
+            ));
+        }
         Self { exact, starts, ends, types }
     }
 
@@ -102,6 +109,9 @@ impl VariableRules {
             && types.lets(|it| it.eq_ignore_ascii_case(kind_of(value)))
     }
 }
+
+/// The results of [`kind_of`].
+const VARIABLE_TYPES: [&str; 5] = ["String", "Number", "Boolean", "Object", "Null"];
 
 /// The kind of a value in MessagePack, by its first byte.
 fn kind_of(value: &[u8]) -> &'static str {

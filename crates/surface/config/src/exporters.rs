@@ -99,6 +99,7 @@ impl ExporterSettings {
             let Some((name, _)) = cause else { return };
             removed.push(name);
         };
+        report.warnings.extend(unread.warnings.iter().map(|it| self.problem(it)));
         for place in unread.left() {
             let problem = self.problem(&format!("{place}: no such setting"));
             if self.is_strict { &mut report.errors } else { &mut report.warnings }.push(problem);

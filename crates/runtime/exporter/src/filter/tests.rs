@@ -126,3 +126,13 @@ fn an_unknown_value_type_is_refused_with_those_that_there_are() {
         "{error}"
     );
 }
+
+#[test]
+fn an_unknown_variable_type_is_a_warning() {
+    let mut arguments = Arguments::default();
+    let value = "string, numbr".to_owned();
+    arguments.add("variable-value-type-exclusion", Argument { place: String::new(), value });
+    Filter::take(&mut arguments, "").unwrap();
+    let [warning] = &arguments.warnings[..] else { panic!("{arguments:?}") };
+    assert!(warning.contains("'numbr'") && warning.contains("Number"), "{warning}");
+}
