@@ -115,7 +115,7 @@ impl MovedJobLimit {
             Ok(_) => self.set(cluster, tenant_id)?.map(|_| Status::Imported),
             Err(rejected) => Err(rejected),
         };
-        let warning = format!("the job type '{job_type}' is paused, until `skep resume jobs`");
+        let warning = format!("the job type '{job_type}' is paused, until `skep resume jobs TYPE`");
         Ok(match result {
             Ok(status) => outcome(status).warned(self.paused.then_some(warning)),
             Err(Rejected(reason)) => outcome(Status::Rejected).because(reason),

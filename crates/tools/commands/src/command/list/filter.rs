@@ -29,7 +29,7 @@ pub(super) struct FilterArgs {
     #[arg(long, value_name = "ELEMENT_ID")]
     pub(super) element: Option<String>,
 
-    /// Filter by state, such as active, completed or failed; instances also take suspended and incident; '*' for all
+    /// Filter by state, such as active, suspended or incident for instances, and created or failed for jobs; '*' for all
     #[arg(long, value_name = "STATE")]
     pub(super) state: Option<String>,
 
