@@ -1806,6 +1806,10 @@ export interface HierarchyJob {
    * The end of its retry backoff.
    */
   retryDate?: string | null;
+  /**
+   * It was activated with a lease, so it goes only to workers that ask for one.
+   */
+  leased?: boolean;
   incident?: HierarchyIncident | null;
   [k: string]:
     | {

@@ -28,12 +28,14 @@ pub(crate) struct JobProperties {
     pub(crate) kind: JobKind,
     /// The listener's event type, and its index among the listeners of that type.
     pub(crate) listener: (ListenerEvent, u32),
+    /// Empty, unless an imported job was leased in its source.
+    pub(crate) lease_token: String,
 }
 
 impl JobProperties {
     pub(crate) fn new(job_type: String, retries: i32, headers: Vec<Header>) -> Self {
         let (kind, listener) = (JobKind::BpmnElement, (ListenerEvent::Unspecified, 0));
-        Self { job_type, retries, headers, priority: 0, kind, listener }
+        Self { job_type, retries, headers, priority: 0, kind, listener, lease_token: String::new() }
     }
 
     /// Adds the headers whose names are not there.
@@ -153,7 +155,8 @@ impl Context<'_> {
         properties: JobProperties,
     ) {
         let value = &instance.record;
-        let JobProperties { job_type, retries, headers, priority, kind, listener } = properties;
+        let JobProperties { job_type, retries, headers, priority, kind, listener, lease_token } =
+            properties;
         let tags = tags_of(&self.state, value.process_instance_key);
         let job_key = self.next_key();
         self.event_with(job_key, |strings| {
@@ -173,6 +176,7 @@ impl Context<'_> {
                 kind: kind as i32,
                 listener_event: listener.0 as i32,
                 listener_index: listener.1,
+                lease_token,
                 tags,
                 ..JobRecord::default()
             };

@@ -12,6 +12,9 @@ use crate::behavior::user_task::seen_by_listener;
 use crate::model::current::Current;
 use crate::model::types::{event_of, work_headers};
 
+/// The token of a job that was leased in its source. No activation issues it, so every token of the source is stale.
+const IMPORTED_LEASE: &str = "imported";
+
 /// Whether a header has the key of a form, a resource or a user task. Such a key is valid in one cluster only, so the header
 /// is never exported, and an import regenerates it.
 #[must_use]
@@ -72,6 +75,9 @@ impl Installer<'_, '_> {
             }
             None if properties.headers.is_empty() => {}
             None => self.note_derived("job headers", &node.element().id),
+        }
+        if given.is_leased {
+            IMPORTED_LEASE.clone_into(&mut properties.lease_token);
         }
         self.context.create_job(current.key, &current.instance, properties);
         self.can_proceed = true;

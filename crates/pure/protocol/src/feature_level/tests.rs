@@ -89,6 +89,10 @@ fn fields_that_an_earlier_release_would_ignore_are_features() {
     let resolve = Payload::Incident(IncidentIntent::Resolve, incident);
     assert_eq!(of(resolve), [Feature::RESOLUTION_VARIABLES]);
 
+    let import = ProcessInstanceImportRecord { has_leased_job: true, ..Default::default() };
+    let import = Payload::ProcessInstanceImport(ProcessInstanceImportIntent::Import, import.into());
+    assert_eq!(of(import), [Feature::IMPORT, Feature::v4("importing a leased job")]);
+
     let plain = Command::new(NO_KEY, message(""));
     let caller = Caller::named("ada").with_rights(Some(Arc::new(Rights::unrestricted())));
     assert_eq!(features(&Command { caller, ..plain.clone() }), [Feature::ACCESS_CONTROL]);

@@ -124,6 +124,8 @@ macro_rules! hierarchy_format {
                 error_code: Option<String> => (string, optional, tag = 8),
                 /// The end of its retry backoff.
                 retry_date: Option<Time> => (int64, tag = 9) retry_at_ms: i64,
+                /// It was activated with a lease, so it goes only to workers that ask for one.
+                leased: bool => (bool, tag = 11) is_leased: bool,
                 incident: Option<HierarchyIncident> => (message, optional, tag = 10) incident: Option<Incident>,
             }
 

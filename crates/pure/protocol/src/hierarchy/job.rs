@@ -18,6 +18,7 @@ impl Job {
             error_message: job.error_message,
             error_code: has_thrown.then_some(job.error_code),
             retry_at_ms: if has_failed { job.recurring_time_ms } else { 0 },
+            is_leased: !job.lease_token.is_empty(),
             incident: None,
         }
     }

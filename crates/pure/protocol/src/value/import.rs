@@ -44,6 +44,8 @@ crate::records! {
         pub resumed_keys: Vec<Key> = 15 [internal],
         /// IMPORT: the input mappings have not run in the source, so they set the local variables that an element lacks.
         pub maps_inputs: bool = 16 [internal],
+        /// IMPORT: the hierarchy has a leased job, which a leader at level 3 would give to any worker.
+        pub has_leased_job: bool = 18 [internal, requires = v4("importing a leased job")],
         /// In a response to RESUME: the process definitions whose hold has ended. It has resumed no instance then.
         pub released_keys: Vec<Key> = 17 [internal],
     }

@@ -1,6 +1,9 @@
 //! Moving running instances from one server to another.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
+use skep_terminal::http;
 
 use crate::server::{Server, flow, task};
 
@@ -175,4 +178,38 @@ fn a_file_of_version_1_is_imported() {
     target.json(&["resume", "import", "old"]);
     let jobs = target.json(&["activate", "jobs", "pay", "--wait", "50s"]);
     assert_eq!(jobs[0]["variables"], json!({"amount": 12.5}));
+}
+
+#[test]
+fn a_leased_job_still_needs_a_lease_after_a_move() {
+    let post = |server: &Server, path: &str, body: Value| {
+        let timeout = Duration::from_secs(60);
+        http::request(server.rest, "POST", path, Some(&body.to_string()), timeout).unwrap()
+    };
+    let activate = |server: &Server, with_lease: bool| {
+        let request = json!({
+            "type": "pay", "timeout": 600_000, "maxJobsToActivate": 9, "requestTimeout": -1, "withLease": with_lease,
+        });
+        let response: Value = post(server, "/v2/jobs/activation", request).1.parse().unwrap();
+        let [job] = &response["jobs"].as_array().unwrap()[..] else { panic!("{response}") };
+        job.clone()
+    };
+    let (source, target) = (Server::start(&[]), Server::start(&[]));
+    source.deploy("order", &task("start", "pay"));
+    source.create(&["order", "--variables", r#"{"leased":true}"#]);
+    let stale = activate(&source, true);
+    source.create(&["order"]);
+    let path = source.folder().join("instances.ndjson");
+    let file = path.to_str().unwrap();
+    source.json(&["export", "instances", "--file", file]);
+    target.json(&["import", file]);
+    assert_eq!(target.json(&["import", file, "--verify"])["instances"]["equal"], 2);
+    target.json(&["resume", "import", "skep"]);
+
+    assert_eq!(activate(&target, false)["variables"], json!({}));
+    let job = activate(&target, true);
+    let path = format!("/v2/jobs/{}/completion", job["jobKey"].as_str().unwrap());
+    let complete =
+        |of: &Value| post(&target, &path, json!({"jobLeaseToken": of["jobLeaseToken"]})).0;
+    assert_eq!([complete(&stale), complete(&job)], [409, 204]);
 }

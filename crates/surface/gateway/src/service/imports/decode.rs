@@ -50,6 +50,7 @@ pub fn import_command(
         hierarchy,
         is_dry_run,
         maps_inputs: given.map_inputs,
+        has_leased_job: given.elements.iter().flat_map(|it| &it.job).any(|job| job.leased),
         ..ProcessInstanceImportRecord::default()
     };
     Ok(Payload::ProcessInstanceImport(ProcessInstanceImportIntent::Import, Box::new(record)))
