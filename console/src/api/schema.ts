@@ -1821,6 +1821,7 @@ export interface HierarchyJob {
     | {
         [k: string]: string;
       }
+    | boolean
     | HierarchyIncident
     | undefined;
 }
