@@ -100,6 +100,10 @@ def deleted_form_and_decision(api: Api) -> None:
         api.create("review")
     tasks = api.find("user-tasks")
     requirements = api.one("decision-requirements")["decisionRequirementsKey"]
+    form = api.do_get(f"/user-tasks/{tasks[0]['userTaskKey']}/form")
+    api.do_get(f"/console/api/forms/latest?formId={form['formId']}")
+    for task in tasks:
+        api.do_get(f"/console/api/user-tasks/{task['userTaskKey']}/documentation")
     for key in (tasks[0]["formKey"], requirements):
         api.do(f"/resources/{key}/deletion", {})
     for task in tasks:
