@@ -39,6 +39,14 @@ def check_reusable_credential(world):
     equal([it.headers.get("Authorization") for it in route.requests], ["Bearer abc", None])
 
 
+def check_a_variable_does_not_replace_the_mapped_authentication(world):
+    route = world.httpbin.route()
+    own = task(REST, url=route.url, method="GET", **authentication("bearer", token="model"))
+    other = {"authentication": {"type": "bearer", "token": "variable"}}
+    world.skep.run(own, authenticationConfiguration=other).completed()
+    equal([it.headers["Authorization"] for it in route.requests], ["Bearer model"])
+
+
 def check_basic(world):
     url = f"{world.httpbin.url}/basic-auth/ann/007"
     right, wrong = (authentication("basic", username="ann", password=it) for it in ["007", "7"])

@@ -4,3 +4,4 @@ pub(crate) mod feel;
 pub(crate) mod file;
 pub(crate) mod media;
 pub(crate) mod multipart;
+pub(crate) mod precision;

@@ -229,7 +229,13 @@ impl Attempt<'_> {
                 commands.collect::<Result<_, _>>().map_err(Rejection::unprocessable)?;
             commands.dedup();
             match commands.pop().filter(|_| commands.is_empty()) {
-                Some(command) => execute(command, api).await,
+                Some(command) => {
+                    event
+                        .rounded
+                        .check("The event", &command.body)
+                        .map_err(Rejection::unprocessable)?;
+                    execute(command, api).await
+                }
                 None => Err(Rejection::unprocessable(
                     "The event meets the activation conditions of several elements",
                 )),

@@ -241,6 +241,9 @@ impl Agent {
                 }
             };
             let decided = decide(&reply, turn, &call.mask);
+            if decided.as_ref().is_ok_and(|(result, _)| result.contains_key("responseJson")) {
+                call.rounded.add(&reply.message.text());
+            }
             let calls_tools =
                 decided.as_ref().is_ok_and(|(_, activations)| !activations.is_empty());
             // A rejected reply is reported too, because its tokens are spent.

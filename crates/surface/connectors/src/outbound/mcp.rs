@@ -164,6 +164,10 @@ async fn run(
     }
     let result = link.within(server.timeout, Box::pin(operation.perform(&session))).await;
     let _ = session.close_with_timeout(MCP_CLOSE_TIMEOUT).await;
+    // Other results have no data as numbers, and a schema's bound may be rounded.
+    if operation.calls_tool() {
+        call.rounded = link.take_rounded();
+    }
     result
 }
 

@@ -22,6 +22,7 @@ use super::http::authentication::Authentication;
 use super::http::oauth::Tokens;
 use super::http::packed;
 use crate::data::file::File;
+use crate::data::precision::Rounded;
 use crate::data::{feel, media};
 use crate::declaration;
 use crate::egress::{self, Connection};
@@ -56,10 +57,15 @@ impl Connector for Rest {
 
     fn resolve(&self, call: &Call<'_>, mut input: Input) -> Result<Input, String> {
         KNOWN.check_input(&input, &|_| false)?;
+        // A process variable must not replace the authentication that the model has chosen.
+        let omits = |name| call.model.omits(&call.job.element_id, name);
+        if omits(credential::INPUT) && !omits("authentication") {
+            return Ok(input);
+        }
         call.reject_null(&input, credential::INPUT)?;
         // A process variable must not choose where a credential goes.
         if !input.get(credential::INPUT).is_null() {
-            if call.model.omits(&call.job.element_id, "url") {
+            if omits("url") {
                 input.0["url"] = Value::Null;
             } else if !call.model.is_known() && !credential::has_url(&input)? {
                 return Err(format!(
@@ -94,6 +100,9 @@ impl Connector for Rest {
                 break response;
             }
         };
+        if format != ReturnFormat::Document || !response.status.is_success() {
+            call.rounded = Rounded::of(&media::text(&response.headers, &response.body));
+        }
         Box::pin(result(call, response, format)).await
     }
 }

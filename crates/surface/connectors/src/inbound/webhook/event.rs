@@ -12,6 +12,7 @@ use crate::cluster::api::{Api, ApiError};
 use crate::cluster::documents;
 use crate::data::file::File;
 use crate::data::media::{self, FORM, MULTIPART};
+use crate::data::precision::Rounded;
 use crate::inbound::listener::Definition;
 use crate::limits::{WEBHOOK_PARTS_MAX, WEBHOOK_VALUES_MAX};
 
@@ -96,6 +97,7 @@ fn fields(pairs: impl IntoIterator<Item = (String, String)>) -> Value {
 
 pub(super) struct Event {
     pub(super) json: Value,
+    pub(super) rounded: Rounded,
     /// They are stored only for an event that activates a listener. Until then `documents` has only their metadata.
     files: Vec<File>,
 }
@@ -103,9 +105,11 @@ pub(super) struct Event {
 impl Event {
     pub(super) async fn read(delivery: &Delivery) -> Result<Self, Rejection> {
         let all = &delivery.head.headers;
+        let mut rounded = Rounded::default();
         let (body, files) = if media::essence(all) == MULTIPART {
             parts(delivery).await?
         } else {
+            rounded.add(&media::text(all, &delivery.body));
             (delivery.content()?, Vec::new())
         };
         // A browser sends the console's session to every path.
@@ -119,7 +123,7 @@ impl Event {
             "connectorData": {}, "documents": files.iter().map(File::preview).collect::<Value>(),
         });
         json["request"]["body"] = body;
-        Ok(Self { json, files })
+        Ok(Self { json, rounded, files })
     }
 
     pub(super) async fn store_files(

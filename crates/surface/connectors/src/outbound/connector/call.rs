@@ -14,6 +14,7 @@ use crate::cluster::api::{Api, ApiError, Retry};
 use crate::cluster::documents::{self, DOCUMENT_KEY};
 use crate::data::file::File;
 use crate::data::media;
+use crate::data::precision::Rounded;
 use crate::failure::Failure;
 use crate::limits::BODY_BYTES_MAX;
 use crate::secrets::Mask;
@@ -24,6 +25,8 @@ pub(crate) struct Call<'a> {
     pub(crate) job: &'a Job,
     pub(crate) model: &'a Model,
     pub(crate) mask: Mask,
+    /// The numbers of the response that must not reach a variable.
+    pub(crate) rounded: Rounded,
     /// What an ad-hoc sub-process does after a successful call.
     pub(crate) step: Option<Step>,
     pub(crate) attempts: Attempts,
@@ -37,7 +40,16 @@ impl<'a> Call<'a> {
         model: &'a Model,
         attempts: Attempts,
     ) -> Self {
-        Self { shared, job, model, mask: Mask::default(), step: None, attempts, document_bytes: 0 }
+        Self {
+            shared,
+            job,
+            model,
+            mask: Mask::default(),
+            rounded: Rounded::default(),
+            step: None,
+            attempts,
+            document_bytes: 0,
+        }
     }
 
     /// The cluster's API, with retries of all transient failures.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use crate::data::precision::inexact_numbers;
 use crate::data::{feel, media};
 
 pub(crate) struct Input(pub(crate) Value);
@@ -64,6 +65,11 @@ impl Input {
     /// An object, or null.
     pub(crate) fn context(&self, path: &str) -> Result<Value, String> {
         let value = match self.get(path) {
+            Value::String(json) if inexact_numbers(json).next().is_some() => {
+                return Err(format!(
+                    "the input '{path}' has a number that would lose precision; quote it"
+                ));
+            }
             Value::String(json) => serde_json::from_str(json).ok(),
             other => Some(other.clone()),
         };

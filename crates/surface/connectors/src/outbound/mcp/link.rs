@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::StreamExt;
 use futures::stream::BoxStream;
+use futures::{StreamExt, TryStreamExt};
 use http::{HeaderValue, Method, header};
 use parking_lot::Mutex;
 use rmcp::model::{ClientJsonRpcMessage, ServerJsonRpcMessage};
@@ -16,6 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::mcp_error;
 use crate::data::media;
+use crate::data::precision::Rounded;
 use crate::failure::Failure;
 use crate::outbound::http::upstream;
 use crate::shared::Shared;
@@ -31,6 +32,7 @@ pub(super) struct Link {
     template: Arc<Request>,
     failure: Arc<Mutex<Option<Failure>>>,
     failed: CancellationToken,
+    rounded: Arc<Mutex<Rounded>>,
     /// Its requests resume a response, so their rejection does not mean that nothing has run.
     is_resuming: bool,
 }
@@ -42,6 +44,7 @@ impl Link {
             template: Arc::new(template),
             failure: Arc::default(),
             failed: CancellationToken::new(),
+            rounded: Arc::default(),
             is_resuming: false,
         }
     }
@@ -124,6 +127,7 @@ impl Link {
         while let Some(chunk) = response.chunk().await.map_err(|it| self.fail(it.into()))? {
             body.extend_from_slice(&chunk);
         }
+        self.rounded.lock().add(&String::from_utf8_lossy(&body));
         Ok(Response { status: response.status, headers: response.headers, body: body.into() })
     }
 
@@ -138,7 +142,14 @@ impl Link {
             );
         }
         let chunks = futures::stream::try_unfold((self.clone(), response), next_chunk);
-        Ok(SseStream::from_bytes_stream(chunks).boxed())
+        let rounded = Arc::clone(&self.rounded);
+        let add = move |event: &Sse| rounded.lock().add(event.data.as_deref().unwrap_or_default());
+        Ok(SseStream::from_bytes_stream(chunks).inspect_ok(add).boxed())
+    }
+
+    /// The inexact numbers of the responses so far.
+    pub(super) fn take_rounded(&self) -> Rounded {
+        std::mem::take(&mut self.rounded.lock())
     }
 
     pub(super) fn parse(&self, json: &[u8]) -> io::Result<ServerJsonRpcMessage> {

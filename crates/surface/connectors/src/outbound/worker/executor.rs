@@ -66,8 +66,8 @@ impl Executor {
             let (step, mask, attempts) = (call.step.take(), &call.mask, &mut call.attempts);
             let (is_stored, waits) = (*attempts != before, &mut attempts.waits);
             let decide = || expressions.decide(result, (job.retries, waits), mask);
-            let mut outcome =
-                if job.is_ad_hoc() { Outcome::of_step(step, decide) } else { decide() };
+            let outcome = if job.is_ad_hoc() { Outcome::of_step(step, decide) } else { decide() };
+            let mut outcome = outcome.unless_rounded(&call.rounded);
             attempts.is_calling_tool = false;
             if let Outcome::Fail { variables, .. } = &mut outcome
                 && (is_stored || *attempts != before || self.descriptor.is_agent)

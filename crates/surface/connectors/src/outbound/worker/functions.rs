@@ -9,6 +9,7 @@ use serde_json::Value;
 use crate::cluster::documents;
 use crate::data::feel::{self, Feel, Scope};
 use crate::data::media;
+use crate::data::precision::Rounded;
 use crate::failure::Failure;
 use crate::outbound::connector::Call;
 use crate::outbound::http::packed;
@@ -39,12 +40,16 @@ async fn evaluate(call: &mut Call<'_>, function: &Value) -> Result<Value, Failur
         }
         ("getJson", _) => {
             let content = call.document(subject).await?.content;
-            let json = packed::json(&media::decode(&content, ""), &Mask::default())
+            let text = media::decode(&content, "");
+            let json = packed::json(&text, &Mask::default())
                 .map_err(|error| format!("getJson needs a JSON document: {error}"))?;
-            match Feel::parse("the expression of getJson", option.unwrap_or_default())? {
+            let value = match Feel::parse("the expression of getJson", option.unwrap_or_default())?
+            {
                 Some(expression) => expression.evaluate(&Scope::of_context(&json))?,
                 None => feel::to_json("getJson", &json.to_msgpack())?,
-            }
+            };
+            Rounded::of(&text).check("the document of getJson", &value)?;
+            value
         }
         ("createLink", _) => {
             let lifetime = feel::duration("the lifetime of a link", option.unwrap_or("PT1H"))?;

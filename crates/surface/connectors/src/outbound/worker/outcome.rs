@@ -10,6 +10,7 @@ use skep_feel::{EvaluationError, Function, NativeFunction, Session, Value as Fee
 
 use crate::data::feel::{self, Feel, ResultMapping, Scope, from_json};
 use crate::data::media::plain;
+use crate::data::precision::Rounded;
 use crate::failure::Failure;
 use crate::limits::{ERROR_VARIABLE_BYTES_MAX, OVERLOAD_BACKOFF, WAIT_MAX, WAITS_MAX};
 use crate::outbound::connector::step::Step;
@@ -60,6 +61,25 @@ impl Outcome {
                 Err(error) => Self::incident(format!("the result cannot be read: {error}")),
             },
             other => other,
+        }
+    }
+
+    /// An incident instead, if the process would continue with a rounded number.
+    pub(super) fn unless_rounded(self, rounded: &Rounded) -> Self {
+        const PAYLOAD: &str = "the response";
+        let checked = match &self {
+            _ if rounded.is_empty() => Ok(()),
+            Self::Complete(json) => rounded.check(PAYLOAD, json),
+            Self::Step(Step { variables, .. }) | Self::Throw { variables, .. } => {
+                rounded.check(PAYLOAD, &json!(variables))
+            }
+            Self::Fail { .. } | Self::Defer(..) => Ok(()),
+        };
+        match checked {
+            Ok(()) => self,
+            Err(cause) => {
+                Self::incident(format!("{cause}. Resolving this incident repeats the call"))
+            }
         }
     }
 

@@ -1,10 +1,8 @@
-//! Finds the numbers in tool calls that parsing would change. The rule is that of variables in the REST API.
+//! Finds the numbers in tool calls that parsing would change.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
 use serde_json::Value;
-use skep_feel::msgpack::loses_digits;
+
+use crate::data::precision::inexact_numbers;
 
 /// `body` is the parsed `text`. Anthropic's arguments are part of that JSON, and OpenAI's are JSON in a string.
 pub(crate) fn inexact_argument<'a>(text: &'a str, body: &'a Value) -> Option<&'a str> {
@@ -12,20 +10,7 @@ pub(crate) fn inexact_argument<'a>(text: &'a str, body: &'a Value) -> Option<&'a
     let items = body["output"].as_array().into_iter().flatten();
     let functions = calls.map(|it| &it["function"]).chain(items);
     let arguments = functions.filter_map(|it| it["arguments"].as_str());
-    arguments.chain(body.is_object().then_some(text)).find_map(first_inexact)
-}
-
-fn first_inexact(json: &str) -> Option<&str> {
-    static STRING_OR_NUMBER: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#""(?:[^"\\]|\\.)*"|-?[0-9][0-9.eE+-]*"#).expect("a valid pattern")
-    });
-    STRING_OR_NUMBER.find_iter(json).map(|it| it.as_str()).find(|it| is_inexact(it))
-}
-
-fn is_inexact(token: &str) -> bool {
-    token.parse::<f64>().is_ok_and(|value| loses_digits(token, value))
-        && token.parse::<u64>().is_err()
-        && token.parse::<i64>().is_err()
+    arguments.chain(body.is_object().then_some(text)).flat_map(inexact_numbers).next()
 }
 
 #[cfg(test)]
