@@ -203,7 +203,7 @@ it("stops a deployment that would revert what was deployed while its dialog was 
   expect(latest.schema).toBe(sheet("new"));
 });
 
-it("runs a suspended instance again when it is resumed, and skips no task", async () => {
+it("corrects a suspended instance, and skips no task", async () => {
   const [sum, sign] = [(text: string) => script("sum", "Sum", text), userTask("sign", "Sign")];
   await loaded.server.deploy({ "a.bpmn": line("paused", "Paused", [sum("1"), sign]) });
   const key = await start("paused", {});
@@ -216,7 +216,7 @@ it("runs a suspended instance again when it is resumed, and skips no task", asyn
   await me.press("Close");
   await loaded.server.deploy({ "a.bpmn": line("paused", "Paused", [sum("3"), sign]) });
   await me.press("Run again from here…");
-  await me.sees("it runs when it is resumed");
+  await me.sees("it stays suspended");
   await me.press("Migrate and run 1 again");
   // The page behind the dialog follows its instance to the new version.
   await me.page.locator("main").getByText("Paused v3").waitFor();

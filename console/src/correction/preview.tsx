@@ -105,7 +105,7 @@ export function InstanceList({ corrections, excluded, onChange }: ListProps) {
               version {instance.processDefinitionVersion}, at{" "}
               {rerun.canceled.map((it) => model.elements.get(it.elementId)?.name).join(", ") ||
                 "a join"}
-              {instance.state === "SUSPENDED" && "; it runs when it is resumed"}
+              {instance.state === "SUSPENDED" && "; it stays suspended"}
             </span>
           </li>
         ))}
