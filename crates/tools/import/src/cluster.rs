@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use skep_protocol::DEFAULT_TENANT;
 use skep_rest_model::imports::{DefinitionHold, ImportResult, TenantPage};
-use skep_rest_model::{Items, Key};
+use skep_rest_model::{Items, Key, KnownError};
 use skep_terminal::access;
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
@@ -58,6 +58,10 @@ fn detail(path: &str, reply: &Reply) -> String {
     detail.unwrap_or_else(|| format!("{path} responded with status {}", reply.status))
 }
 
+fn is_view_off(reply: &Reply) -> bool {
+    reply.status == 503 && KnownError::ViewOff.is_in(&String::from_utf8_lossy(&reply.body))
+}
+
 fn result<T: DeserializeOwned>(path: &str, reply: &Reply) -> Rejectable<T> {
     let text = String::from_utf8_lossy(&reply.body);
     if reply.is_success() {
@@ -72,6 +76,7 @@ fn result<T: DeserializeOwned>(path: &str, reply: &Reply) -> Rejectable<T> {
             let advice = "Check that --rest-address is the REST port of a Skep that has imports.";
             Err(Failure::guided(4, detail, advice))
         }
+        503 => Err(unavailable(detail)),
         _ => Err(Failure::guided(1, detail, "See the server's log.")),
     }
 }
@@ -132,7 +137,9 @@ impl Cluster {
 
     /// The first response that is not retried.
     fn send(&self, request: (&str, &str), body: Option<&str>) -> Result<Reply, Failure> {
-        let reply = self.0.send(request, body, |status, _| matches!(status, 429 | 502..=504))?;
+        let is_transient =
+            |reply: &Reply, _| matches!(reply.status, 429 | 502..=504) && !is_view_off(reply);
+        let reply = self.0.send(request, body, is_transient)?;
         reply.map_err(|cause| match cause {
             Unavailable::Busy(reply) => unavailable(detail(request.1, &reply)),
             Unavailable::Lost(cause) => unavailable(cause.replace(TLS_HINT, "")),
@@ -162,6 +169,21 @@ impl Cluster {
         match reply.status {
             403..=405 => Ok(Err(Rejected(detail(request.1, &reply)))),
             _ => result(request.1, &reply),
+        }
+    }
+
+    /// The body of a response from the history; `None` if that is off, lacks the entity, or may not be read.
+    pub(crate) fn read_history(
+        &self,
+        request: (&str, &str),
+        body: Option<&str>,
+    ) -> Result<Option<Vec<u8>>, Failure> {
+        let reply = self.send(request, body)?;
+        match reply.status {
+            _ if reply.is_success() => Ok(Some(reply.body)),
+            403 | 404 => Ok(None),
+            _ if is_view_off(&reply) => Ok(None),
+            _ => result(request.1, &reply)?.map_err(Rejected::into_failure),
         }
     }
 

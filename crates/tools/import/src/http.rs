@@ -69,19 +69,19 @@ impl Client {
         true
     }
 
-    /// The first response that is not transient. `is_transient` gets its status and the number of retries so far.
+    /// The first response that is not transient. `is_transient` gets it and the number of retries so far.
     pub(crate) fn send(
         &self,
         request: (&str, &str),
         body: Option<&str>,
-        is_transient: fn(u16, u32) -> bool,
+        is_transient: fn(&Reply, u32) -> bool,
     ) -> Result<Result<Reply, Unavailable>, Failure> {
         let mut retries = Retries::default();
         loop {
             let attempt = (self.transport)(request, body)?;
             self.has_responded.set(self.has_responded.get() || attempt.is_ok());
             let (requested, cause) = match attempt {
-                Ok(reply) if !is_transient(reply.status, retries.0) => return Ok(Ok(reply)),
+                Ok(reply) if !is_transient(&reply, retries.0) => return Ok(Ok(reply)),
                 Ok(reply) => (reply.retry_after, Unavailable::Busy(reply)),
                 Err(cause) if self.has_responded.get() => (None, Unavailable::Lost(cause)),
                 Err(cause) => return Ok(Err(Unavailable::Unreachable(cause))),

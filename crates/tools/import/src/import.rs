@@ -1,19 +1,18 @@
 //! Imports a source, and resumes what was imported.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::{Value, json};
-use skep_rest_model::Key;
 use skep_rest_model::hierarchy::{DefinitionType, HierarchyProcess, VersionedDeployment};
 use skep_rest_model::imports::{
-    DeploymentImport, ImportResult, ImportResumption, ImportStatus, ImportedDeployment,
-    ResumedImports,
+    DefinitionHold, DeploymentImport, ImportResult, ImportResumption, ImportStatus,
+    ImportedDeployment, ResumedImports,
 };
 use skep_terminal::failure::Failure;
 
 use crate::batches::{Options, Pending, Sink, read_all};
 use crate::check;
 use crate::cluster::{Cluster, Rejectable, Rejected, import_results, to_json};
+use crate::deleted::{DeletedVersions, Plan, ProcessVersion};
 use crate::http::Retries;
 use crate::job_limits::MovedJobLimit;
 use crate::messages::{self, Message};
@@ -50,16 +49,11 @@ pub fn import(
         rehearsal: None,
         definitions: Definitions::default(),
         rejected: BTreeSet::new(),
-        deleted: Vec::new(),
+        deleted: DeletedVersions::new(cluster),
+        undeployable: BTreeMap::new(),
     };
     read_all(source, options, &mut importer, report)?;
-    for key in importer.deleted {
-        match cluster.post::<Value>(&format!("/v2/resources/{key}/deletion"), &json!({})) {
-            // Not found: an earlier attempt of this request has deleted it.
-            Err(failure) if failure.exit_code() != 4 => return Err(failure),
-            _ => {}
-        }
-    }
+    report.summary.run_warnings.extend(importer.deleted.delete()?);
     Ok(())
 }
 
@@ -112,20 +106,43 @@ struct Importer<'a> {
     /// Has the deployments of a dry run.
     rehearsal: Option<Rehearsal>,
     definitions: Definitions,
-    /// The tenant, id and version of the processes in rejected deployments. The cluster may have another model under them.
-    rejected: BTreeSet<(String, String, u32)>,
-    /// The process definitions to delete when their instances are imported.
-    deleted: Vec<Key>,
+    /// The processes in rejected deployments. The cluster may have another model under them.
+    rejected: BTreeSet<ProcessVersion>,
+    deleted: DeletedVersions<'a>,
+    /// Why each of these deleted versions cannot be deployed for a new instance.
+    undeployable: BTreeMap<ProcessVersion, String>,
+}
+
+fn versions_of(instance: &Instance) -> impl Iterator<Item = ProcessVersion> {
+    instance.hierarchy.processes().map(|it| (instance.tenant_id.clone(), it.id.clone(), it.version))
 }
 
 impl Importer<'_> {
     fn deploy(&mut self, request: &DeploymentImport) -> Rejectable<ImportedDeployment> {
         let response = self.cluster.try_post("/v2/imports/deployments", &to_json(request))?;
+        if let Ok(ImportedDeployment { definitions, .. }) = &response {
+            self.deleted.note(request, definitions);
+        }
         if !self.is_dry_run || response.is_err() {
             return Ok(response);
         }
         let rehearsal = self.rehearsal.get_or_insert_with(Rehearsal::new);
         Ok(rehearsal.deploy(&request.tenant_id, &request.deployment).and(response))
+    }
+
+    /// Deploys the skipped versions that an instance runs on, and returns whether there were any.
+    fn deploy_skipped(&mut self, instance: &Instance) -> Result<bool, Failure> {
+        let mut has_deployed = false;
+        for version in versions_of(instance) {
+            let result = match self.deleted.require(&version)? {
+                Ok(None) => continue,
+                Ok(Some(request)) => self.deploy(&request)?,
+                Err(rejected) => Err(rejected),
+            };
+            has_deployed |= result.is_ok();
+            self.undeployable.extend(result.err().map(|Rejected(reason)| (version, reason)));
+        }
+        Ok(has_deployed)
     }
 
     /// Why an instance is not sent: one of its processes is in a rejected deployment.
@@ -157,10 +174,12 @@ impl Importer<'_> {
 
     fn outcome(&mut self, mut instance: Instance, mut result: ImportResult) -> Outcome {
         let Instance { tenant_id, hierarchy, .. } = &instance;
-        if result.status == ImportStatus::MissingDefinition
-            && let Some(rehearsal) = &mut self.rehearsal
-        {
-            result = rehearsal.import(&self.source, tenant_id, hierarchy);
+        if result.status == ImportStatus::MissingDefinition {
+            if let Some(reason) = versions_of(&instance).find_map(|it| self.undeployable.get(&it)) {
+                result.reason = Some(reason.clone());
+            } else if let Some(rehearsal) = &mut self.rehearsal {
+                result = rehearsal.import(&self.source, tenant_id, hierarchy);
+            }
         }
         let status = Status::from(result.status);
         let mut outcome = Outcome {
@@ -203,14 +222,18 @@ impl Sink for Importer<'_> {
         tenant_id: String,
         deployment: VersionedDeployment,
     ) -> Result<Outcome, Failure> {
-        let request = DeploymentImport {
+        let mut whole = DeploymentImport {
             deployment,
             tenant_id,
             dry_run: self.is_dry_run,
             source: self.source.clone(),
         };
-        let outcome =
-            |status| Outcome::of_deployment(&request.tenant_id, &request.deployment, status);
+        let Plan { request, warnings: planned } = self.deleted.plan(&mut whole)?;
+        let outcome = |status| Outcome::of_deployment(&whole.tenant_id, &whole.deployment, status);
+        if request.deployment.versions.is_empty() && !whole.deployment.versions.is_empty() {
+            self.definitions.add(&whole.tenant_id, &whole.deployment);
+            return Ok(outcome(Status::Duplicate).warned(planned));
+        }
         let versions = request.deployment.versions.iter();
         let processes = versions.filter(|it| it.r#type == DefinitionType::Process);
         let ImportedDeployment { definitions, mut warnings } = match self.deploy(&request)? {
@@ -222,24 +245,17 @@ impl Sink for Importer<'_> {
                 return Ok(outcome(Status::Rejected).because(reason));
             }
         };
-        self.definitions.add(&request.tenant_id, &request.deployment);
+        self.definitions.add(&whole.tenant_id, &whole.deployment);
         let suspended = processes.clone().filter(|it| it.suspended && !it.superseded);
         warnings.extend(suspended.map(|it| format!("the process '{}' {SUSPENDED}", it.id)));
-        for process in processes.filter(|it| it.deleted) {
-            let mut keys = definitions
-                .iter()
-                .filter(|it| it.r#type == process.r#type && it.id == process.id)
-                .filter_map(|it| it.key);
-            self.deleted.extend(keys.next().filter(|_| !self.is_dry_run));
-            warnings.push(DELETED.to_owned());
-        }
+        warnings.extend(processes.filter(|it| it.deleted).map(|_| DELETED.to_owned()));
         let status = match definitions.iter().all(|it| it.is_duplicate && !it.updates_start_events)
         {
             true => Status::Duplicate,
             false if self.is_dry_run => Status::Valid,
             false => Status::Imported,
         };
-        Ok(outcome(status).warned(warnings))
+        Ok(outcome(status).warned(planned).warned(warnings))
     }
 
     fn job_limit(
@@ -251,12 +267,12 @@ impl Sink for Importer<'_> {
         let Summary { deployments, instances, .. } = summary;
         let is_first_run =
             instances.duplicate == 0 && (instances.total() > 0 || deployments.duplicate == 0);
-        let is_pending = is_first_run
-            || self
-                .cluster
-                .holds(tenant_id)?
-                .iter()
-                .any(|it| it.source.as_ref() == Some(&self.source));
+        let waits = |it: DefinitionHold| {
+            let version =
+                (tenant_id.to_owned(), it.process_definition_id, it.process_definition_version);
+            it.source.as_ref() == Some(&self.source) && !self.deleted.contains(&version)
+        };
+        let is_pending = is_first_run || self.cluster.holds(tenant_id)?.into_iter().any(waits);
         limit.import(self.cluster, tenant_id, self.is_dry_run, is_pending)
     }
 
@@ -283,8 +299,13 @@ impl Sink for Importer<'_> {
         let mut retries = Retries::default();
         while !left.is_empty() {
             let (results, mut cause) = (self.send(tenant_id, &left)?, None);
+            let mut has_deployed = false;
             for (pending, result) in std::mem::take(&mut left).into_iter().zip(results) {
-                if result.status == ImportStatus::Retry {
+                let is_missing = result.status == ImportStatus::MissingDefinition;
+                if is_missing && self.deploy_skipped(&pending.instance)? {
+                    (has_deployed, retries) = (true, Retries::default());
+                }
+                if result.status == ImportStatus::Retry || (is_missing && has_deployed) {
                     cause = cause.or(result.reason);
                     left.push(pending);
                 } else {

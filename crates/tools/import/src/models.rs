@@ -14,7 +14,7 @@ use skep_terminal::failure::Failure;
 
 use crate::cluster::Cluster;
 
-fn text(file: &VersionedResource) -> Option<String> {
+pub(crate) fn text(file: &VersionedResource) -> Option<String> {
     let bytes = match &file.content {
         Some(text) => text.clone().into_bytes(),
         None => STANDARD.decode(file.content_base64.as_ref()?).ok()?,
@@ -26,6 +26,13 @@ fn text(file: &VersionedResource) -> Option<String> {
 /// Empty for a file that is no BPMN.
 pub(crate) fn processes(file: &VersionedResource) -> Vec<Process> {
     text(file).and_then(|xml| skep_bpmn::parse_deployed(&xml).ok()).unwrap_or_default()
+}
+
+/// Empty for a file that is no DMN.
+pub(crate) fn decision_ids(xml: &str) -> Vec<String> {
+    let Ok(document) = roxmltree::Document::parse(xml) else { return Vec::new() };
+    let decisions = document.root_element().children().filter(|it| it.has_tag_name("decision"));
+    decisions.filter_map(|it| it.attribute("id")).map(str::to_owned).collect()
 }
 
 /// Whether it is a gateway that waits for the tokens of several flows.
@@ -80,6 +87,7 @@ fn version_tag(text: &str, definition: &DefinitionVersion) -> Option<String> {
 
 /// A version of a definition.
 pub(crate) struct Version {
+    pub(crate) number: u32,
     pub(crate) process: Option<Rc<Process>>,
     pub(crate) tag: String,
     /// The ordinals of the deployments that list it.
@@ -127,7 +135,13 @@ impl Definitions {
                     DefinitionType::DecisionRequirements | DefinitionType::Resource => {}
                 }
                 let (tag, is_deleted) = (tag.unwrap_or_default(), definition.deleted);
-                Version { process, tag, deployments: Vec::new(), is_deleted }
+                Version {
+                    number: definition.version,
+                    process,
+                    tag,
+                    deployments: Vec::new(),
+                    is_deleted,
+                }
             });
             version.deployments.push(self.deployments);
         }

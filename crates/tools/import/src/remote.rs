@@ -105,7 +105,7 @@ impl Remote {
     pub(crate) fn read(&self, path: &str, query: Option<&Value>) -> Result<Reply, Failure> {
         let method = if query.is_some() { "POST" } else { "GET" };
         let body = query.map(Value::to_string);
-        let is_transient = |status, retries| {
+        let is_transient = |&Reply { status, .. }: &Reply, retries| {
             matches!(status, 408 | 429 | 502..=504)
                 || (status == 500 && retries < SOURCE_ERROR_RETRIES_MAX)
         };

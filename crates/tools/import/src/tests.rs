@@ -77,6 +77,9 @@ fn run(
                 return Ok(respond(0, &json!({"hierarchies": []}))
                     .map(|_| (200, r#"{"items":[]}"#.to_owned())));
             }
+            if path == "/v2/imported-keys/search" {
+                return Ok(Ok((200, r#"{"items":[]}"#.to_owned())));
+            }
             let body: Value = body.unwrap().parse().unwrap();
             let response = respond(sent.borrow().len(), &body);
             sent.borrow_mut().push(body);

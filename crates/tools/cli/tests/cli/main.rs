@@ -22,6 +22,7 @@ mod models;
 mod one_address;
 mod protection;
 mod proxy;
+mod repeated_imports;
 mod restore;
 mod server;
 #[cfg(all(feature = "lab", target_os = "linux"))]
