@@ -1,11 +1,10 @@
 """A number that a double cannot hold never continues a process in rounded form."""
 
+from checks.mcp_client import call
 from support import bpmn
 from support.expect import contains, equal
 from support.httpbin_server import reply
 from support.language_model import Model
-
-from checks.mcp_client import call
 
 LONG = 12345678901234567890123
 BODY = {"id": LONG, "text": str(LONG), "exact": 2**53 + 1}
@@ -27,6 +26,11 @@ def check_rest_response(world):
     contains(as_text.result()["body"], f'"id": {LONG}')
 
 
+def check_json_beyond_the_range_does_not_become_text(world):
+    url = world.httpbin.route(reply({"n": 10**400, "ok": 1})).url
+    contains(world.skep.call(url).incident(), "beyond the range of a double")
+
+
 def check_error_variables(world):
     url = world.httpbin.route(reply(BODY, 409)).url
     expression = '=bpmnError("TAKEN", "", error.variables.response.body)'
@@ -45,7 +49,11 @@ def check_inputs(world):
 def check_webhook(world):
     skep = world.skep
     by_id = {"name": bpmn.unique(), "messageIdExpression": "=request.body.id", "resultVariable": ""}
-    for properties in [{}, by_id]:
+    echoes = [
+        {"inbound": {it: "={body: request.body}"}, "resultVariable": ""}
+        for it in ["responseExpression", "verificationExpression"]
+    ]
+    for properties in [{}, by_id, *echoes]:
         path, definition = skep.listen(**properties)
         contains(skep.deliver(path, 422, json=BODY).text, CAUSE)
         equal(skep.instances(definition), [])

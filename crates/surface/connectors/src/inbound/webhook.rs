@@ -68,13 +68,23 @@ impl Webhook {
         })
     }
 
-    fn respond(&self, event: &Value, mut correlation: Value) -> Result<Response, String> {
-        let scope = || Scope::of(event).with("correlation", from_json(&correlation));
-        match (&self.response, &self.response_body) {
-            (Some(expression), _) => response(&expression.evaluate_context(&scope())?.into()),
-            (None, Some(expression)) => response(&json!({"body": expression.evaluate(&scope())?})),
-            (None, None) => response(&json!({"body": correlation.take()})),
+    /// The argument of [`response`].
+    fn describe_response(&self, event: &Value, correlation: &Value) -> Result<Value, String> {
+        let scope = || Scope::of(event).with("correlation", from_json(correlation));
+        Ok(match (&self.response, &self.response_body) {
+            (Some(expression), _) => expression.evaluate_context(&scope())?.into(),
+            (None, Some(expression)) => json!({"body": expression.evaluate(&scope())?}),
+            (None, None) => json!({"body": correlation}),
+        })
+    }
+
+    /// Also checks the response before the command is sent, because a sender repeats a request that fails.
+    fn check_precision(&self, event: &Event, command: &Command) -> Result<(), String> {
+        if event.rounded.is_empty() {
+            return Ok(());
         }
+        let response = self.describe_response(&event.json, &json!({})).unwrap_or_default();
+        [&command.body, &response].iter().try_for_each(|it| event.rounded.check("The event", it))
     }
 }
 
@@ -197,13 +207,17 @@ impl Attempt<'_> {
             Some(event) => event,
             None => Event::read(self.delivery).await?,
         };
-        let scope = Scope::of(&self.event.insert(event).json);
+        let event = self.event.insert(event);
+        let scope = Scope::of(&event.json);
         webhook.authentication.check_event(&scope)?;
         let verdict = || {
             let verification =
                 webhook.verification.as_ref().map(|it| it.evaluate_context(&scope)).transpose()?;
-            Ok::<_, String>(match verification.filter(|it| !it.is_empty()) {
-                Some(description) => Verdict::Verification(response(&description.into())?),
+            Ok::<_, String>(match verification.filter(|it| !it.is_empty()).map(Value::Object) {
+                Some(description) => {
+                    event.rounded.check("The event", &description)?;
+                    Verdict::Verification(response(&description)?)
+                }
                 None if webhook.correlation.is_activated(&scope)? => Verdict::Activated,
                 None => Verdict::Unmatched,
             })
@@ -230,9 +244,8 @@ impl Attempt<'_> {
             commands.dedup();
             match commands.pop().filter(|_| commands.is_empty()) {
                 Some(command) => {
-                    event
-                        .rounded
-                        .check("The event", &command.body)
+                    activated[0]
+                        .check_precision(&event, &command)
                         .map_err(Rejection::unprocessable)?;
                     execute(command, api).await
                 }
@@ -245,8 +258,9 @@ impl Attempt<'_> {
         if outcome.as_ref().map_or_else(|it| !it.may_have_been_applied, Option::is_none) {
             event.delete_files(api).await;
         }
-        let response = activated[0].respond(&event.json, outcome?.unwrap_or_else(|| json!({})));
-        response.map_err(|cause| Rejection {
+        let correlation = outcome?.unwrap_or_else(|| json!({}));
+        let description = activated[0].describe_response(&event.json, &correlation);
+        description.and_then(|it| response(&it)).map_err(|cause| Rejection {
             may_have_been_applied: true,
             ..Rejection::misconfigured(cause)
         })

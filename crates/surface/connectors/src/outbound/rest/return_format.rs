@@ -2,6 +2,7 @@
 
 use encoding_rs::Encoding;
 use http::HeaderMap;
+use serde::de::IgnoredAny;
 use skep_feel::Value;
 
 use crate::data::media;
@@ -45,7 +46,7 @@ impl ReturnFormat {
         Ok(match self {
             _ if body.is_empty() => Value::Null,
             Self::Document => Value::Null,
-            Self::Detected => packed::parse(headers, body, &Mask::default()),
+            Self::Detected => detect(headers, body)?,
             Self::Text(None) => Value::from(&*media::text(headers, body)),
             Self::Text(Some(encoding)) => Value::from(&*encoding.decode(body).0),
             Self::Json => packed::json(&media::text(headers, body), &Mask::default()).map_err(|cause| {
@@ -53,4 +54,20 @@ impl ReturnFormat {
             })?,
         })
     }
+}
+
+/// Valid JSON that cannot be parsed must not become text, because every member would read as null.
+fn detect(headers: &HeaderMap, body: &[u8]) -> Result<Value, String> {
+    let value = packed::parse(headers, body, &Mask::default());
+    let is_json = |text: &str| {
+        text.trim_start().starts_with(['[', '{'])
+            && serde_json::from_str::<IgnoredAny>(text).is_ok()
+    };
+    if value.as_str().is_some() && is_json(&media::text(headers, body)) {
+        return Err(format!(
+            "the call has succeeded, but its JSON is nested too deeply or has a number beyond the range of a double; set \
+             '{INPUT}.choice' to TEXT"
+        ));
+    }
+    Ok(value)
 }
