@@ -2,7 +2,7 @@
 //!
 //! An instance needs its version to be deployed, so the import deploys it and deletes it again at the end. If it is the
 //! latest version meanwhile, its deletion restarts the start timers of the one before. It is therefore deployed a second
-//! time only for a new instance, and never above open start timers.
+//! time only for a new instance, and never above open start timers. A deletion in the target is never undone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,8 +25,10 @@ pub(crate) struct DeletedVersions<'a> {
     is_resumed: BTreeMap<String, bool>,
     target: Definitions,
     all: BTreeSet<ProcessVersion>,
-    /// The request that deploys each version that was skipped.
-    skipped: BTreeMap<ProcessVersion, DeploymentImport>,
+    /// The request that deploys each version that was skipped; `None` if only the target has deleted it.
+    skipped: BTreeMap<ProcessVersion, Option<DeploymentImport>>,
+    /// By tenant and process id, the latest version in the source.
+    latest: BTreeMap<String, BTreeMap<String, u32>>,
     /// Those that are deployed until the end of the run.
     deployed: BTreeMap<ProcessVersion, Key>,
 }
@@ -48,8 +50,8 @@ fn deleted_process(tenant_id: &str, it: &DefinitionVersion) -> Option<ProcessVer
 
 impl<'a> DeletedVersions<'a> {
     pub(crate) fn new(cluster: &'a Cluster) -> Self {
-        let (is_resumed, target, all, skipped, deployed) = Default::default();
-        Self { cluster, is_resumed, target, all, skipped, deployed }
+        let (is_resumed, target, all, skipped, latest, deployed) = Default::default();
+        Self { cluster, is_resumed, target, all, skipped, latest, deployed }
     }
 
     /// Leaves out the deleted versions that must not be deployed now, and marks those that the target has deleted.
@@ -57,6 +59,13 @@ impl<'a> DeletedVersions<'a> {
         let (tenant_id, is_resumed) = (whole.tenant_id.clone(), self.is_resumed(whole)?);
         let versions = &whole.deployment.versions;
         self.all.extend(versions.iter().filter_map(|it| deleted_process(&tenant_id, it)));
+        let latest = versions
+            .iter()
+            .filter(|it| it.r#type == DefinitionType::Process && !it.superseded && !it.deleted);
+        self.latest
+            .entry(tenant_id.clone())
+            .or_default()
+            .extend(latest.map(|it| (it.id.clone(), it.version)));
         let may_skip = is_resumed || versions.iter().any(|it| it.deleted);
         let absent = if may_skip { self.absent(whole)? } else { Vec::new() };
         let (mut skipped, mut warnings) = (Vec::new(), Vec::new());
@@ -86,7 +95,7 @@ impl<'a> DeletedVersions<'a> {
             let Some(version) = deleted_process(&tenant_id, &it) else { continue };
             let mut later = request.clone();
             later.deployment.versions.push(it);
-            self.all.insert(version.clone());
+            let later = self.all.contains(&version).then_some(later);
             self.skipped.insert(version, later);
         }
         Ok(Plan { request, warnings })
@@ -146,13 +155,16 @@ impl<'a> DeletedVersions<'a> {
         version: &ProcessVersion,
     ) -> Rejectable<Option<DeploymentImport>> {
         let Some(request) = self.skipped.remove(version) else { return Ok(Ok(None)) };
-        if !self.restarts_timers(version)? {
-            return Ok(Ok(Some(request)));
-        }
+        let cause = match request {
+            Some(request) if !self.restarts_timers(version)? => return Ok(Ok(Some(request))),
+            Some(_) => {
+                "is deleted, and deploying it for this instance would restart the start timers of the latest version"
+            }
+            None => "was deleted here",
+        };
         let (_, id, number) = version;
         Ok(Err(Rejected(format!(
-            "version {number} of '{id}' is deleted, and deploying it for this instance would restart the start timers of \
-             the latest version. Migrate the instance to that version in the source"
+            "version {number} of '{id}' {cause}. Migrate the instance to another version in the source"
         ))))
     }
 
@@ -168,25 +180,58 @@ impl<'a> DeletedVersions<'a> {
         self.all.contains(version)
     }
 
-    /// Deletes the deployed versions, the oldest first, and returns a warning for each one that has to stay.
-    pub(crate) fn delete(mut self) -> Result<Vec<String>, Failure> {
+    /// Warns of the versions from an earlier run that are above the source's latest. The source may have deleted them.
+    pub(crate) fn leftovers(&self, source: &str) -> Result<Vec<String>, Failure> {
         let mut warnings = Vec::new();
+        for (tenant_id, latest) in &self.latest {
+            for hold in self.cluster.holds(tenant_id)? {
+                let (id, number) = (hold.process_definition_id, hold.process_definition_version);
+                if hold.source.is_none_or(|it| it == source)
+                    && latest.get(&id).is_some_and(|latest| *latest < number)
+                    && !self.contains(&(tenant_id.clone(), id.clone(), number))
+                {
+                    warnings.push(format!(
+                        "version {number} of '{id}' was imported earlier, and supersedes the source's latest version. If \
+                         the source has deleted it, run `skep delete resource {}`",
+                        hold.process_definition_key
+                    ));
+                }
+            }
+        }
+        Ok(warnings)
+    }
+
+    /// Deletes the deployed versions, the oldest first. Fails if one has to stay.
+    pub(crate) fn delete(mut self) -> Result<(), Failure> {
+        let mut kept = Vec::new();
         for (version, key) in std::mem::take(&mut self.deployed) {
+            let name = format!("version {} of '{}' (key {key})", version.2, version.1);
             if self.restarts_timers(&version)? {
-                let (_, id, number) = version;
-                warnings.push(format!(
-                    "version {number} of '{id}' is deleted in the source but stays here, because its deletion would restart \
-                     the start timers of an earlier version. To accept that, run `skep delete resource {key}`"
-                ));
+                kept.push(name);
                 continue;
             }
             match self.cluster.post::<Value>(&format!("/v2/resources/{key}/deletion"), &json!({})) {
                 // Not found: an earlier attempt of this request has deleted it.
-                Err(failure) if failure.exit_code() != 4 => return Err(failure),
+                Err(failure) if failure.exit_code() != 4 => {
+                    let message = format!(
+                        "cannot delete {name}, which is deleted in the source: {}",
+                        failure.text()
+                    );
+                    let advice =
+                        "Correct that, and run the command again before you resume the import.";
+                    return Err(Failure::guided(failure.exit_code(), message, advice));
+                }
                 _ => {}
             }
         }
-        Ok(warnings)
+        if kept.is_empty() {
+            return Ok(());
+        }
+        let message =
+            format!("deleted in the source, but still deployed here: {}", kept.join(", "));
+        let advice = "Its deletion restarts the start timers of the version before it. When the source has stopped, run \
+            `skep delete resource KEY` to accept that, or deploy a new version. Then resume the import.";
+        Err(Failure::guided(3, message, advice))
     }
 }
 
@@ -200,7 +245,7 @@ fn mark_deleted(
     for it in &mut deployment.versions {
         if it == definition || (it.r#type == DefinitionType::Decision && decisions.contains(&it.id))
         {
-            (it.deleted, it.superseded) = (true, true);
+            it.deleted = true;
             marked.push(it.clone());
         }
     }

@@ -53,8 +53,8 @@ pub fn import(
         undeployable: BTreeMap::new(),
     };
     read_all(source, options, &mut importer, report)?;
-    report.summary.run_warnings.extend(importer.deleted.delete()?);
-    Ok(())
+    report.summary.run_warnings.extend(importer.deleted.leftovers(&importer.source)?);
+    importer.deleted.delete()
 }
 
 /// What a resumption has done.
@@ -139,8 +139,13 @@ impl Importer<'_> {
                 Ok(Some(request)) => self.deploy(&request)?,
                 Err(rejected) => Err(rejected),
             };
-            has_deployed |= result.is_ok();
-            self.undeployable.extend(result.err().map(|Rejected(reason)| (version, reason)));
+            match result {
+                Ok(imported) => {
+                    self.definitions.note_created(&instance.tenant_id, &imported.definitions);
+                    has_deployed = true;
+                }
+                Err(Rejected(reason)) => drop(self.undeployable.insert(version, reason)),
+            }
         }
         Ok(has_deployed)
     }
@@ -246,6 +251,7 @@ impl Sink for Importer<'_> {
             }
         };
         self.definitions.add(&whole.tenant_id, &whole.deployment);
+        self.definitions.note_created(&whole.tenant_id, &definitions);
         let suspended = processes.clone().filter(|it| it.suspended && !it.superseded);
         warnings.extend(suspended.map(|it| format!("the process '{}' {SUSPENDED}", it.id)));
         warnings.extend(processes.filter(|it| it.deleted).map(|_| DELETED.to_owned()));

@@ -10,6 +10,7 @@ use skep_bpmn::model::{Binding, Element, ElementKind, EventDefinition, Form, Val
 use skep_rest_model::hierarchy::{
     DefinitionType, DefinitionVersion, HierarchyProcess, VersionedDeployment, VersionedResource,
 };
+use skep_rest_model::imports::ImportedDefinition;
 use skep_terminal::failure::Failure;
 
 use crate::cluster::Cluster;
@@ -91,8 +92,18 @@ pub(crate) struct Version {
     pub(crate) process: Option<Rc<Process>>,
     pub(crate) tag: String,
     /// The ordinals of the deployments that list it.
-    pub(crate) deployments: Vec<usize>,
+    deployments: Vec<usize>,
+    /// The ordinal of the request of this run that has created it.
+    created_by: Option<usize>,
     pub(crate) is_deleted: bool,
+}
+
+impl Version {
+    /// Whether the binding `deployment` finds the other. A duplicate stays in the deployment that created it.
+    pub(crate) fn is_deployed_with(&self, other: &Self) -> bool {
+        self.created_by == other.created_by
+            && self.deployments.iter().any(|it| other.deployments.contains(it))
+    }
 }
 
 /// The tenant, type and id of a definition.
@@ -140,10 +151,23 @@ impl Definitions {
                     process,
                     tag,
                     deployments: Vec::new(),
+                    created_by: None,
                     is_deleted,
                 }
             });
             version.deployments.push(self.deployments);
+        }
+    }
+
+    /// Notes which of the added definitions one request has created.
+    pub(crate) fn note_created(&mut self, tenant_id: &str, response: &[ImportedDefinition]) {
+        self.deployments += 1;
+        for it in response.iter().filter(|it| !it.is_duplicate) {
+            let versions = self.versions.get_mut(&name(tenant_id, it.r#type, &it.id));
+            if let Some(version) = versions.and_then(|all| all.get_mut(&it.version)) {
+                // A dry run reports a definition as new in each entry that lists it.
+                version.created_by.get_or_insert(self.deployments);
+            }
         }
     }
 

@@ -77,7 +77,7 @@ fn run(
                 return Ok(respond(0, &json!({"hierarchies": []}))
                     .map(|_| (200, r#"{"items":[]}"#.to_owned())));
             }
-            if path == "/v2/imported-keys/search" {
+            if matches!(path, "/v2/imported-keys/search" | "/v2/imports/definitions") {
                 return Ok(Ok((200, r#"{"items":[]}"#.to_owned())));
             }
             let body: Value = body.unwrap().parse().unwrap();

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::server::{Server, task};
+use crate::server::{Server, flow, task};
 
 const TIMER: &str = r#"<startEvent id="hourly"><timerEventDefinition><timeCycle>R2/PT1H</timeCycle></timerEventDefinition></startEvent>"#;
 
@@ -16,6 +16,13 @@ fn export(source: &Server) -> String {
 fn move_to(target: &Server, file: &str) {
     target.json(&["import", file]);
     target.json(&["resume", "import", "skep"]);
+}
+
+/// The stderr of an import that exits with code 3.
+fn failure(target: &Server, file: &str) -> String {
+    let output = target.skep(&["import", file]);
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+    String::from_utf8(output.stderr).unwrap()
 }
 
 /// Version 1 of `order` has these further elements. Version 2 has an instance, and its key is returned.
@@ -113,6 +120,9 @@ fn a_deletion_in_the_target_is_undone_only_before_the_resumption() {
     assert_eq!(latest_version(&target), 1);
     assert_eq!(target.exit_code(&["evaluate", "decision", "price"]), 4);
 
+    let late = source.create(&["order"]);
+    assert!(failure(&target, &export(&source)).contains("was deleted here"));
+    source.json(&["cancel", "instance", &late]);
     source.deploy("order", &task("start", "ship"));
     move_to(&target, &export(&source));
     assert_eq!(latest_version(&target), 3);
@@ -129,7 +139,35 @@ fn an_interrupted_import_that_was_resumed_restarts_no_timer() {
     assert_eq!(target.exit_code(&["import", "cut.ndjson"]), 2);
     target.json(&["resume", "import", "skep"]);
 
-    let summary = target.json(&["import", &file]);
-    assert!(summary["runWarnings"].to_string().contains("skep delete resource"), "{summary}");
+    assert!(failure(&target, &file).contains("still deployed here: version 2 of 'order'"));
     assert_eq!(target.json(&["list", "timers"]), json!([]));
+}
+
+#[test]
+fn a_version_that_the_source_no_longer_has_is_named() {
+    let (source, target) = (Server::start(&[]), Server::start(&[]));
+    source.deploy("order", &task("start", "pay"));
+    let key = source.deploy("order", &task("start", "pack"));
+    assert_eq!(target.json(&["import", &export(&source)])["runWarnings"], json!([]));
+    source.json(&["delete", "resource", &key]);
+    let warnings = target.json(&["import", &export(&source)])["runWarnings"].to_string();
+    assert!(warnings.contains("version 2 of 'order' was imported earlier"), "{warnings}");
+}
+
+#[test]
+fn an_instance_is_at_risk_if_its_version_is_redeployed_without_what_it_binds() {
+    let (source, target) = (Server::start(&[]), Server::start(&[]));
+    let call = r#"<callActivity id="call"><extensionElements><z:calledElement processId="child" bindingType="deployment"/></extensionElements></callActivity>"#;
+    let order =
+        source.write_process("order", &(task("start", "pay") + &flow("pay", "call") + call));
+    let deployed = source.json(&["deploy", &order, &source.write_process("child", "")]);
+    source.create(&["order"]);
+    source.json(&["delete", "resource", deployed["resources"][0]["key"].as_str().unwrap()]);
+    let file = export(&source);
+    assert_eq!(target.json(&["import", &file])["grades"]["exact"], 1);
+
+    // Under another name, the same instance is a new one.
+    assert_eq!(target.exit_code(&["import", &file, "--source", "late", "--dry-run"]), 3);
+    let risks = target.json(&["import", &file, "--source", "late"])["risks"].to_string();
+    assert!(risks.contains("needs the process 'child' from its own deployment"), "{risks}");
 }

@@ -316,9 +316,7 @@ impl<'a, 'b> Walk<'a, 'b> {
         let Some(id) = id else { return };
         let (definitions, tenant_id) = (self.check.definitions, self.check.tenant_id);
         let is_bound = |it: &&Version| match binding {
-            Binding::Deployment => {
-                it.deployments.iter().any(|it| self.version.deployments.contains(it))
-            }
+            Binding::Deployment => self.version.is_deployed_with(it),
             _ => tag.as_ref().is_none_or(|tag| it.tag == *tag),
         };
         let Some(version) = definitions.usable(tenant_id, kind, &id).into_iter().find(is_bound)
