@@ -2,7 +2,7 @@
 //!
 //! An instance needs its version to be deployed, so the import deploys it and deletes it again at the end. If it is the
 //! latest version meanwhile, its deletion restarts the start timers of the one before. It is therefore deployed a second
-//! time only for a new instance, and never above open start timers. A deletion in the target is never undone.
+//! time only for a new instance, and never above open start timers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +16,9 @@ use crate::cluster::{Cluster, Rejectable, Rejected, to_json};
 use crate::history;
 use crate::models::{self, Definitions};
 
+const UNCHECKED: &str = "is deleted, and deploying it may restart start timers. That check needs the permissions to \
+    export deployments";
+
 /// The tenant, id and version of a process.
 pub(crate) type ProcessVersion = (String, String, u32);
 
@@ -23,7 +26,9 @@ pub(crate) struct DeletedVersions<'a> {
     cluster: &'a Cluster,
     /// By tenant.
     is_resumed: BTreeMap<String, bool>,
+    /// The cluster's definitions when they were first needed.
     target: Definitions,
+    /// The versions that the source has deleted.
     all: BTreeSet<ProcessVersion>,
     /// The request that deploys each version that was skipped; `None` if only the target has deleted it.
     skipped: BTreeMap<ProcessVersion, Option<DeploymentImport>>,
@@ -69,13 +74,18 @@ impl<'a> DeletedVersions<'a> {
         let may_skip = is_resumed || versions.iter().any(|it| it.deleted);
         let absent = if may_skip { self.absent(whole)? } else { Vec::new() };
         let (mut skipped, mut warnings) = (Vec::new(), Vec::new());
+        // Otherwise, a later deployment would separate a process from the files that it binds.
+        let can_wait = absent.iter().all(|it| it.deleted);
         for it in absent.into_iter().filter(|it| is_resumed || it.deleted) {
             let files = &whole.deployment.resources;
             let earlier = history::deployed_file(self.cluster, &tenant_id, &it, files)?;
             let name = format!("version {} of '{}'", it.version, it.id);
             match (deleted_process(&tenant_id, &it), earlier) {
                 (Some(_), Some(_)) => skipped.push(it),
-                (Some(version), None) if self.restarts_timers(&version)? => {
+                (Some(version), None)
+                    if self.restarts_timers(&version)?
+                        || (can_wait && self.target.is_denied(&tenant_id)) =>
+                {
                     warnings.push(format!("{name} is deleted in the source, and is skipped unless an instance needs it"));
                     skipped.push(it);
                 }
@@ -155,14 +165,15 @@ impl<'a> DeletedVersions<'a> {
         version: &ProcessVersion,
     ) -> Rejectable<Option<DeploymentImport>> {
         let Some(request) = self.skipped.remove(version) else { return Ok(Ok(None)) };
+        let (tenant_id, id, number) = version;
         let cause = match request {
-            Some(request) if !self.restarts_timers(version)? => return Ok(Ok(Some(request))),
-            Some(_) => {
+            None => "was deleted here",
+            Some(_) if self.restarts_timers(version)? => {
                 "is deleted, and deploying it for this instance would restart the start timers of the latest version"
             }
-            None => "was deleted here",
+            Some(_) if self.is_resumed[tenant_id] && self.target.is_denied(tenant_id) => UNCHECKED,
+            Some(request) => return Ok(Ok(Some(request))),
         };
-        let (_, id, number) = version;
         Ok(Err(Rejected(format!(
             "version {number} of '{id}' {cause}. Migrate the instance to another version in the source"
         ))))
@@ -180,9 +191,12 @@ impl<'a> DeletedVersions<'a> {
         self.all.contains(version)
     }
 
-    /// Warns of the versions from an earlier run that are above the source's latest. The source may have deleted them.
-    pub(crate) fn leftovers(&self, source: &str) -> Result<Vec<String>, Failure> {
-        let mut warnings = Vec::new();
+    /// Warns of unchecked versions, and of those from an earlier run that are above the source's latest.
+    pub(crate) fn warnings(&self, source: &str) -> Result<Vec<String>, Failure> {
+        let unchecked = self.all.iter().filter(|it| self.target.is_denied(&it.0));
+        let mut warnings: Vec<_> = unchecked
+            .map(|(_, id, number)| format!("version {number} of '{id}' {UNCHECKED}"))
+            .collect();
         for (tenant_id, latest) in &self.latest {
             for hold in self.cluster.holds(tenant_id)? {
                 let (id, number) = (hold.process_definition_id, hold.process_definition_version);

@@ -53,7 +53,7 @@ pub fn import(
         undeployable: BTreeMap::new(),
     };
     read_all(source, options, &mut importer, report)?;
-    report.summary.run_warnings.extend(importer.deleted.leftovers(&importer.source)?);
+    report.summary.run_warnings.extend(importer.deleted.warnings(&importer.source)?);
     importer.deleted.delete()
 }
 

@@ -183,6 +183,10 @@ impl Definitions {
         Ok(())
     }
 
+    pub(crate) fn is_denied(&self, tenant_id: &str) -> bool {
+        self.loaded.get(tenant_id) == Some(&false)
+    }
+
     pub(crate) fn is_complete(&self, tenant_id: &str) -> bool {
         self.loaded.get(tenant_id) == Some(&true)
     }
