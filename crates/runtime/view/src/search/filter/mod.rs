@@ -157,8 +157,7 @@ impl<'a> Query<'a> {
             return self.variable(column, condition, is_indexed);
         }
         let sql = if column.is_relation {
-            let to = condition.operands.first().map(|it| parameter(kind, it));
-            column.sql.replace('$', &self.parameter(to.unwrap_or(Parameter::Null)))
+            self.relation(column, condition)?
         } else if let Some(via) = column.via.filter(|_| column.is_list && test == Test::In) {
             via.replace('$', &self.list(kind, &condition.operands))
         } else if column.is_list {
@@ -174,6 +173,27 @@ impl<'a> Query<'a> {
             self.test(column.sql, kind, test, condition)
         };
         Ok(if is_indexed { sql } else { unindexed(&sql) })
+    }
+
+    /// A condition on a field whose SQL is a predicate on one operand.
+    fn relation(&mut self, column: &Column, condition: &Condition) -> Result<String, ViewError> {
+        let mut matches_any = || match condition.operands.as_slice() {
+            [only] => column.sql.replace('$', &self.parameter(parameter(column.kind, only))),
+            operands => format!(
+                "EXISTS (SELECT 1 FROM ({}) operand WHERE {})",
+                self.list(column.kind, operands),
+                column.sql.replace('$', "operand.value")
+            ),
+        };
+        match condition.test() {
+            Test::In => Ok(matches_any()),
+            // The predicate may be NULL.
+            Test::NotIn => Ok(format!("({}) IS NOT 1", matches_any())),
+            // Every row has something to match: a task its key, and a definition its file.
+            Test::Exists => Ok("1".to_owned()),
+            Test::Missing => Ok("0".to_owned()),
+            _ => Err(ViewError::Unknown),
+        }
     }
 
     /// A test of one value against the operands of a condition.

@@ -135,6 +135,51 @@ async fn every_keyword_has_to_match_and_case_is_ignored() {
     engine.broker.shutdown().await;
 }
 
+#[tokio::test]
+async fn keywords_and_full_text_follow_their_operators() {
+    let native = for_each("q", "userTask", "<zeebe:userTask/>");
+    let engine = Engine::with(&(for_each("p", "userTask", "") + &native)).await;
+    for (process, path) in [("p", SEARCH), ("q", "/v2/user-tasks/search")] {
+        for business_id in ["Zoë", "Ben", "Eve"] {
+            start(&engine, process, vec![business_id]).await;
+        }
+        for field in ["keywords", "fullText"] {
+            for (condition, count) in [
+                (json!({"$neq": "ZOË"}), 2),
+                (json!({"$in": ["none", "ZOË", "ben"]}), 2),
+                (json!({"$notIn": ["ZOË", "ben"]}), 1),
+                (json!({"$in": []}), 0),
+                (json!({"$notIn": []}), 3),
+                (json!({"$exists": true}), 3),
+                (json!({"$exists": false}), 0),
+            ] {
+                let filter = json!({field: [condition]});
+                assert_eq!(find(&engine, path, &filter).await.0.len(), count, "{path} {filter}");
+            }
+        }
+    }
+    // The gateway merges these alternatives into one `$in`.
+    let either = json!({"$or": [{"keywords": ["zoë"]}, {"keywords": ["ben"]}]});
+    assert_eq!(find(&engine, "/v2/user-tasks/search", &either).await.0.len(), 2);
+    engine.broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn resource_contains_follows_its_operators() {
+    let engine = Engine::with(&for_each("p", "userTask", "")).await;
+    for (condition, count) in [
+        (json!("refund"), 1),
+        (json!({"$neq": "refund"}), 0),
+        (json!({"$in": ["absent", "refund"]}), 1),
+        (json!({"$notIn": ["absent", "missing"]}), 1),
+    ] {
+        let filter = json!({"resourceContains": [condition]});
+        let found = find(&engine, "/v2/process-definitions/search", &filter).await.0;
+        assert_eq!(found.len(), count, "{filter}");
+    }
+    engine.broker.shutdown().await;
+}
+
 async fn protected(process: &str) -> Protected {
     let server = Protected::start(1).await;
     let resource = proto::Resource { name: "t.bpmn".to_owned(), content: model(process).into() };
