@@ -85,3 +85,6 @@ pub(crate) const JAVA_JSON_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// Timer start events in one page of an export's search.
 pub(crate) const START_TIMERS_PAGE_ROWS: usize = 500;
+
+/// Messages or job types that one warning of a verification names. It counts the others, so that it stays readable.
+pub(crate) const LEFTOVERS_NAMED_MAX: usize = 10;

@@ -31,6 +31,11 @@ pub trait Source {
         false
     }
 
+    /// Whether it can have these, so that an earlier run may have imported some.
+    fn has_messages_and_job_limits(&self) -> bool {
+        false
+    }
+
     /// What may not be intended, and concerns no single item. It is asked after the last one.
     fn run_warnings(&self) -> Vec<String> {
         Vec::new()

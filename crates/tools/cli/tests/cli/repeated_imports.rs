@@ -171,3 +171,33 @@ fn an_instance_is_at_risk_if_its_version_is_redeployed_without_what_it_binds() {
     let risks = target.json(&["import", &file, "--source", "late"])["risks"].to_string();
     assert!(risks.contains("needs the process 'child' from its own deployment"), "{risks}");
 }
+
+#[test]
+fn a_verification_names_the_messages_and_pauses_that_the_source_has_dropped() {
+    let (source, target) = (Server::start(&[]), Server::start(&[]));
+    source.deploy("order", &task("start", "pay"));
+    for name in ["kept", "dropped"] {
+        source.json(&["publish", "message", name, "--correlation-key", "a", "--ttl", "1h"]);
+        source.json(&["pause", "jobs", name]);
+    }
+    target.json(&["import", &export(&source)]);
+    let warnings = || target.json(&["import", &export(&source), "--verify"])["runWarnings"].clone();
+    assert_eq!(warnings(), json!([]));
+
+    let dropped = |server: &Server| {
+        let messages = server.json(&["list", "messages"]);
+        let found = messages.as_array().unwrap().iter().find(|it| it["name"] == "dropped");
+        found.unwrap()["messageKey"].as_str().unwrap().to_owned()
+    };
+    let remove = |server: &Server| {
+        server.json(&["delete", "message", &dropped(server)]);
+        server.json(&["resume", "jobs", "dropped"]);
+    };
+    remove(&source);
+    let text = warnings().to_string();
+    for named in [dropped(&target), "'dropped'".to_owned()] {
+        assert!(text.contains(&format!("(1, such as {named})")), "{text}");
+    }
+    remove(&target);
+    assert_eq!(warnings(), json!([]));
+}

@@ -335,6 +335,10 @@ impl Source for FileSource {
         self.is_partial
     }
 
+    fn has_messages_and_job_limits(&self) -> bool {
+        true
+    }
+
     fn run_warnings(&self) -> Vec<String> {
         self.run_warnings.iter().cloned().collect()
     }

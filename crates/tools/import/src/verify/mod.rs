@@ -2,6 +2,7 @@
 
 mod compare;
 mod facts;
+mod leftovers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +15,7 @@ use skep_rest_model::imports::{
 use skep_terminal::failure::Failure;
 
 pub(crate) use self::facts::{Fact, Facts};
+use self::leftovers::Leftovers;
 use crate::batches::{Options, Pending, Sink, read_all};
 use crate::check::numbers;
 use crate::cluster::{Cluster, Rejected, to_json, unexpected};
@@ -28,6 +30,7 @@ const GONE: &str =
     "it was imported, but the source no longer has it. Cancel it here if it has ended there";
 
 /// Reports each deployment and instance as equal or different, and then the suspended imports that the source lacks.
+/// Buffered messages and job limits that it lacks are warnings.
 ///
 /// # Errors
 /// When the source or the cluster fails as a whole.
@@ -42,12 +45,16 @@ pub fn verify(
         source: source.name().to_owned(),
         seen: BTreeMap::new(),
         definitions: Definitions::default(),
+        leftovers: Leftovers::default(),
     };
     read_all(source, options, &mut verifier, report)?;
     if source.is_partial() {
         return Ok(());
     }
     for (tenant_id, mut seen) in verifier.seen {
+        if source.has_messages_and_job_limits() {
+            report.summary.run_warnings.extend(verifier.leftovers.warnings(cluster, &tenant_id)?);
+        }
         seen.sort_unstable();
         let request = SuspendedImports { source: verifier.source.clone(), tenant_id, after: None };
         cluster.pages("/v2/imports/suspended", &request, |page: Vec<ExportedHierarchy>| {
@@ -72,6 +79,7 @@ struct Verifier<'a> {
     /// By tenant: the hashes of the source's keys. These eight bytes are all that is kept of an instance.
     seen: BTreeMap<String, Vec<u64>>,
     definitions: Definitions,
+    leftovers: Leftovers,
 }
 
 fn status(differences: &[String]) -> Status {
@@ -193,10 +201,12 @@ impl Sink for Verifier<'_> {
         limit: &MovedJobLimit,
         _: &Summary,
     ) -> Result<Outcome, Failure> {
+        self.leftovers.exclude_limit(tenant_id, limit);
         limit.verify(self.cluster, tenant_id)
     }
 
     fn messages(&mut self, batch: &[Message]) -> Result<Vec<Outcome>, Failure> {
+        batch.iter().for_each(|it| self.leftovers.exclude_message(it));
         messages::verify(self.cluster, &self.source, batch)
     }
 
