@@ -47,6 +47,19 @@ def check_a_variable_does_not_replace_the_mapped_authentication(world):
     equal([it.headers["Authorization"] for it in route.requests], ["Bearer model"])
 
 
+def check_a_variable_that_hides_cluster_variables_does_not_redirect_a_secret(world):
+    own, other, name = world.httpbin.route(), world.httpbin.route(), unique()
+    value = {"authentication": {"type": "noAuth"}, "url": own.url}
+    world.skep.api("POST", "cluster-variables/global", {"name": name, "value": value})
+    hiding = {"vars": {"env": {name: value | {"url": other.url}}}}
+    secret = {"method": "GET", "headers": f'={{key: "{SECRET}"}}'}
+    for target, member in [("authenticationConfiguration", ""), ("url", ".url")]:
+        element = task(REST, **secret, **{target: f"=camunda.vars.env.{name}{member}"})
+        contains(world.skep.run(element, camunda=hiding).incident(), "hides the cluster variables")
+    world.skep.run(task(REST, url=own.url, **secret), camunda=hiding).completed()
+    equal(([it.headers["key"] for it in own.requests], other.requests), ([TOKEN], []))
+
+
 def check_basic(world):
     url = f"{world.httpbin.url}/basic-auth/ann/007"
     right, wrong = (authentication("basic", username="ann", password=it) for it in ["007", "7"])

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
-use http::{HeaderMap, header};
+use http::{HeaderMap, HeaderName, header};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode, utf8_percent_encode};
 use regex::Regex;
 use serde_json::Value;
@@ -27,21 +27,60 @@ pub(crate) fn is_json(headers: &HeaderMap) -> bool {
     essence.ends_with("/json") || essence.ends_with("+json")
 }
 
+/// Bytes as text.
+pub(crate) struct Decoded<'a> {
+    pub(crate) text: Cow<'a, str>,
+    /// It has U+FFFD in place of bytes that could not be decoded.
+    pub(crate) is_lossy: bool,
+}
+
+impl<'a> Decoded<'a> {
+    /// The text, if nothing was replaced.
+    pub(crate) fn exact(self) -> Option<Cow<'a, str>> {
+        (!self.is_lossy).then_some(self.text)
+    }
+}
+
 /// Decodes text by its byte order mark, else by this charset, else as UTF-8.
-pub(crate) fn decode<'a>(bytes: &'a [u8], charset: &str) -> Cow<'a, str> {
-    let encoding = encoding_rs::Encoding::for_label(charset.trim_matches('"').as_bytes());
-    encoding.unwrap_or(encoding_rs::UTF_8).decode(bytes).0
+pub(crate) fn decode<'a>(bytes: &'a [u8], charset: &str) -> Decoded<'a> {
+    let label = charset.trim().trim_matches('"');
+    let zeros = |offset| bytes.iter().skip(offset).step_by(2).filter(|it| **it == 0).count();
+    let encoding = match encoding_rs::Encoding::for_label(label.as_bytes()) {
+        // Without a mark, RFC 2781 has big-endian and Windows little-endian. ASCII has its zero in the high byte.
+        Some(_) if label.eq_ignore_ascii_case("utf-16") && zeros(0) > zeros(1) => {
+            encoding_rs::UTF_16BE
+        }
+        Some(encoding) => encoding,
+        // UTF-32, for example, can be valid UTF-8.
+        None if !label.is_empty() && bytes.contains(&0) => {
+            return Decoded {
+                text: char::REPLACEMENT_CHARACTER.to_string().into(),
+                is_lossy: true,
+            };
+        }
+        None => encoding_rs::UTF_8,
+    };
+    let (text, _, is_lossy) = encoding.decode(bytes);
+    Decoded { text, is_lossy }
+}
+
+/// The values of a header. One that is not UTF-8 is read as ISO 8859-1, the historical charset of HTTP.
+pub(crate) fn header_values<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Vec<Cow<'a, str>> {
+    let text = |bytes: &'a [u8]| {
+        str::from_utf8(bytes).map_or_else(|_| encoding_rs::mem::decode_latin1(bytes), Cow::from)
+    };
+    headers.get_all(name).iter().map(|it| text(it.as_bytes())).collect()
 }
 
 /// The charset parameter; empty without one.
-fn charset(headers: &HeaderMap) -> &str {
+pub(crate) fn charset(headers: &HeaderMap) -> &str {
     let mut parameters = content_type(headers).split(';').filter_map(|it| it.split_once('='));
     let found = parameters.find(|(name, _)| name.trim().eq_ignore_ascii_case("charset"));
     found.unwrap_or_default().1.trim().trim_matches('"')
 }
 
 pub(crate) fn text<'a>(headers: &HeaderMap, body: &'a [u8]) -> Cow<'a, str> {
-    decode(body, charset(headers))
+    decode(body, charset(headers)).text
 }
 
 /// Decodes a field of a form in the charset that `Content-Type` names, by default UTF-8; `None` if that is unknown, or the
@@ -194,7 +233,7 @@ pub(crate) fn headers(object: &Value) -> Result<HeaderMap, String> {
     for (name, value) in pairs(object) {
         let invalid =
             || format!("the header '{name}' has an invalid name or a line break; correct it");
-        let key = http::HeaderName::try_from(name).map_err(|_| invalid())?;
+        let key = HeaderName::try_from(name).map_err(|_| invalid())?;
         if !FRAMING.contains(&key.as_str()) {
             let value = plain(value).try_into().map_err(|_| invalid())?;
             headers.try_append(key, value).map_err(|_| "there are too many headers")?;
@@ -233,6 +272,24 @@ mod tests {
         assert_eq!(encode_form(&of("latin1"), &serde_json::json!({"a": "ü"})).unwrap(), "a=%FC");
         for charset in ["ISO-8859-1", "ISO-8859-2", "ISO-8859-9", "UTF-32", "US-ASCII", "unknown"] {
             assert!(encode(&of(charset), "€").is_err(), "{charset}");
+        }
+    }
+
+    #[test]
+    fn text_is_decoded_exactly_or_marked_as_lossy() {
+        for (bytes, charset, expected) in [
+            (&b"\xfc"[..], "ISO-8859-1", Some("ü")),
+            (b"\xfc", "", None),
+            (b"\xef\xbf\xbd", "", Some("\u{fffd}")),
+            (b"\xc3\xbc", "utf8mb4", Some("ü")),
+            (b"\0a\0b", "UTF-16", Some("ab")),
+            (b"a\0b\0", "UTF-16", Some("ab")),
+            (b"\xff\xfea\0", "", Some("a")),
+            (b"a\0\0\0", "utf-32le", None),
+            (b"\xc1\xc2", "IBM037", None),
+            (b"abc", "iso-2022-kr", None),
+        ] {
+            assert_eq!(decode(bytes, charset).exact().as_deref(), expected, "{bytes:?} {charset}");
         }
     }
 

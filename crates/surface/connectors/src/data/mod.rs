@@ -2,6 +2,7 @@
 
 pub(crate) mod feel;
 pub(crate) mod file;
+pub(crate) mod loss;
 pub(crate) mod media;
 pub(crate) mod multipart;
 pub(crate) mod precision;

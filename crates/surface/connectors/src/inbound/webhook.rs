@@ -79,12 +79,12 @@ impl Webhook {
     }
 
     /// Also checks the response before the command is sent, because a sender repeats a request that fails.
-    fn check_precision(&self, event: &Event, command: &Command) -> Result<(), String> {
-        if event.rounded.is_empty() {
+    fn check_losses(&self, event: &Event, command: &Command) -> Result<(), String> {
+        if event.losses.is_empty() {
             return Ok(());
         }
         let response = self.describe_response(&event.json, &json!({})).unwrap_or_default();
-        [&command.body, &response].iter().try_for_each(|it| event.rounded.check("The event", it))
+        [&command.body, &response].iter().try_for_each(|it| event.losses.check("The event", it))
     }
 }
 
@@ -215,7 +215,7 @@ impl Attempt<'_> {
                 webhook.verification.as_ref().map(|it| it.evaluate_context(&scope)).transpose()?;
             Ok::<_, String>(match verification.filter(|it| !it.is_empty()).map(Value::Object) {
                 Some(description) => {
-                    event.rounded.check("The event", &description)?;
+                    event.losses.check("The event", &description)?;
                     Verdict::Verification(response(&description)?)
                 }
                 None if webhook.correlation.is_activated(&scope)? => Verdict::Activated,
@@ -245,7 +245,7 @@ impl Attempt<'_> {
             match commands.pop().filter(|_| commands.is_empty()) {
                 Some(command) => {
                     activated[0]
-                        .check_precision(&event, &command)
+                        .check_losses(&event, &command)
                         .map_err(Rejection::unprocessable)?;
                     execute(command, api).await
                 }

@@ -242,7 +242,7 @@ impl Agent {
             };
             let decided = decide(&reply, turn, &call.mask);
             if decided.as_ref().is_ok_and(|(result, _)| result.contains_key("responseJson")) {
-                call.rounded.add(&reply.message.text());
+                call.losses.rounded.add(&reply.message.text());
             }
             let calls_tools =
                 decided.as_ref().is_ok_and(|(_, activations)| !activations.is_empty());

@@ -166,7 +166,7 @@ async fn run(
     let _ = session.close_with_timeout(MCP_CLOSE_TIMEOUT).await;
     // Other results have no data as numbers, and a schema's bound may be rounded.
     if operation.calls_tool() {
-        call.rounded = link.take_rounded();
+        call.losses.rounded = link.take_rounded();
     }
     result
 }

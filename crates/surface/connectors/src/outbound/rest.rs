@@ -22,7 +22,7 @@ use super::http::authentication::Authentication;
 use super::http::oauth::Tokens;
 use super::http::packed;
 use crate::data::file::File;
-use crate::data::precision::Rounded;
+use crate::data::loss::Losses;
 use crate::data::{feel, media};
 use crate::declaration;
 use crate::egress::{self, Connection};
@@ -101,7 +101,9 @@ impl Connector for Rest {
             }
         };
         if format != ReturnFormat::Document || !response.status.is_success() {
-            call.rounded = Rounded::of(&media::text(&response.headers, &response.body));
+            let format =
+                if response.status.as_u16() < 400 { format } else { ReturnFormat::Detected };
+            call.losses = Losses::of(&format.decode(&response.headers, &response.body));
         }
         Box::pin(result(call, response, format)).await
     }
@@ -212,8 +214,7 @@ fn file_name(headers: &HeaderMap) -> &str {
 fn headers_json(call: &Call<'_>, headers: &HeaderMap) -> Value {
     let mut json = Map::new();
     for name in headers.keys() {
-        let values: Vec<_> =
-            headers.get_all(name).iter().map(|it| String::from_utf8_lossy(it.as_bytes())).collect();
+        let values = media::header_values(headers, name);
         let value =
             if name == header::SET_COOKIE { json!(values) } else { json!(values.join(", ")) };
         let words =

@@ -89,7 +89,8 @@ impl Worker {
             jobs: Vec<Job>,
         }
         let Executor { shared, descriptor, .. } = &self.executor;
-        let variables = [descriptor.inputs(), vec![attempts::VARIABLE]].concat();
+        let variables =
+            [descriptor.inputs(), vec![attempts::VARIABLE, executor::NAMESPACE]].concat();
         let request = json!({
             "type": descriptor.job_type, "worker": WORKER_NAME, "fetchVariable": variables,
             "maxJobsToActivate": jobs_max, "timeout": JOB_LEASE.as_millis(), "requestTimeout": POLL_TIMEOUT.as_millis(),

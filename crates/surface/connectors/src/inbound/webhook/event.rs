@@ -11,8 +11,8 @@ use super::rejection::Rejection;
 use crate::cluster::api::{Api, ApiError};
 use crate::cluster::documents;
 use crate::data::file::File;
+use crate::data::loss::Losses;
 use crate::data::media::{self, FORM, MULTIPART};
-use crate::data::precision::Rounded;
 use crate::inbound::listener::Definition;
 use crate::limits::{WEBHOOK_PARTS_MAX, WEBHOOK_VALUES_MAX};
 
@@ -97,7 +97,7 @@ fn fields(pairs: impl IntoIterator<Item = (String, String)>) -> Value {
 
 pub(super) struct Event {
     pub(super) json: Value,
-    pub(super) rounded: Rounded,
+    pub(super) losses: Losses,
     /// They are stored only for an event that activates a listener. Until then `documents` has only their metadata.
     files: Vec<File>,
 }
@@ -105,25 +105,25 @@ pub(super) struct Event {
 impl Event {
     pub(super) async fn read(delivery: &Delivery) -> Result<Self, Rejection> {
         let all = &delivery.head.headers;
-        let mut rounded = Rounded::default();
+        let mut losses = Losses::default();
         let (body, files) = if media::essence(all) == MULTIPART {
             parts(delivery).await?
         } else {
-            rounded.add(&media::text(all, &delivery.body));
+            losses = Losses::of(&media::decode(&delivery.body, media::charset(all)));
             (delivery.content()?, Vec::new())
         };
+        let query = delivery.head.uri.query().unwrap_or_default();
+        losses.has_replacements |=
+            percent_encoding::percent_decode_str(query).decode_utf8().is_err();
         // A browser sends the console's session to every path.
-        let headers = all.keys().filter(|name| *name != header::COOKIE).map(|name| {
-            let values: Vec<_> =
-                all.get_all(name).iter().map(|it| String::from_utf8_lossy(it.as_bytes())).collect();
-            (name.as_str(), values.join(", "))
-        });
+        let names = all.keys().filter(|name| *name != header::COOKIE);
+        let headers = names.map(|name| (name.as_str(), media::header_values(all, name).join(", ")));
         let mut json = json!({
             "request": {"body": null, "headers": headers.collect::<Value>(), "params": delivery.parameters()},
             "connectorData": {}, "documents": files.iter().map(File::preview).collect::<Value>(),
         });
         json["request"]["body"] = body;
-        Ok(Self { json, rounded, files })
+        Ok(Self { json, losses, files })
     }
 
     pub(super) async fn store_files(

@@ -87,7 +87,8 @@ async fn send(
 }
 
 fn decode(wire: Wire, response: &Response, mask: &Mask) -> Result<Decoded, Failure> {
-    let text = media::text(&response.headers, &response.body);
+    let media::Decoded { text, is_lossy } =
+        media::decode(&response.body, media::charset(&response.headers));
     let body: Value = serde_json::from_str(&media::well_formed(&text)).unwrap_or_default();
     let errors =
         [&body["error"]["message"], &body["error"], &body["choices"][0]["error"]["message"]];
@@ -96,6 +97,11 @@ fn decode(wire: Wire, response: &Response, mask: &Mask) -> Result<Decoded, Failu
     // Some proxies send an error with status 200.
     if !response.status.is_success() || error.is_some() {
         return Err(rejection(response, &body, quote(error.unwrap_or(&text), mask), mask));
+    }
+    if is_lossy {
+        return Err(failed_call(
+            "the model's response is not valid text in its charset".to_owned(),
+        ));
     }
     if let Some(number) = numbers::inexact_argument(&text, &body) {
         let message = format!(

@@ -13,8 +13,8 @@ use super::step::Step;
 use crate::cluster::api::{Api, ApiError, Retry};
 use crate::cluster::documents::{self, DOCUMENT_KEY};
 use crate::data::file::File;
+use crate::data::loss::Losses;
 use crate::data::media;
-use crate::data::precision::Rounded;
 use crate::failure::Failure;
 use crate::limits::BODY_BYTES_MAX;
 use crate::secrets::Mask;
@@ -25,8 +25,8 @@ pub(crate) struct Call<'a> {
     pub(crate) job: &'a Job,
     pub(crate) model: &'a Model,
     pub(crate) mask: Mask,
-    /// The numbers of the response that must not reach a variable.
-    pub(crate) rounded: Rounded,
+    /// The parts of the response that must not reach a variable.
+    pub(crate) losses: Losses,
     /// What an ad-hoc sub-process does after a successful call.
     pub(crate) step: Option<Step>,
     pub(crate) attempts: Attempts,
@@ -45,7 +45,7 @@ impl<'a> Call<'a> {
             job,
             model,
             mask: Mask::default(),
-            rounded: Rounded::default(),
+            losses: Losses::default(),
             step: None,
             attempts,
             document_bytes: 0,

@@ -41,14 +41,21 @@ impl ReturnFormat {
         })
     }
 
+    /// The text that [`Self::body`] reads.
+    pub(super) fn decode<'a>(self, headers: &HeaderMap, body: &'a [u8]) -> media::Decoded<'a> {
+        match self {
+            Self::Text(Some(encoding)) => media::decode(body, encoding.name()),
+            _ => media::decode(body, media::charset(headers)),
+        }
+    }
+
     /// The member `body` of the result.
     pub(super) fn body(self, headers: &HeaderMap, body: &[u8]) -> Result<Value, String> {
         Ok(match self {
             _ if body.is_empty() => Value::Null,
             Self::Document => Value::Null,
             Self::Detected => detect(headers, body)?,
-            Self::Text(None) => Value::from(&*media::text(headers, body)),
-            Self::Text(Some(encoding)) => Value::from(&*encoding.decode(body).0),
+            Self::Text(_) => Value::from(&*self.decode(headers, body).text),
             Self::Json => packed::json(&media::text(headers, body), &Mask::default()).map_err(|cause| {
                 format!("the call has succeeded, but its response is not JSON ({cause}); set '{INPUT}.choice' to TEXT")
             })?,

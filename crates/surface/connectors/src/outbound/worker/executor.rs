@@ -22,6 +22,13 @@ use crate::secrets::{Grants, Substitution};
 use crate::shared::Shared;
 
 /// Executes the jobs of one connector.
+/// The root of `camunda.vars`. A process variable of this name takes its place.
+pub(super) const NAMESPACE: &str = "camunda";
+
+fn reads_cluster_variable(expression: &str) -> bool {
+    expression.replace(|it: char| it.is_whitespace() || it == '`', "").contains("camunda.vars")
+}
+
 pub(super) struct Executor {
     pub(super) shared: Arc<Shared>,
     pub(super) descriptor: Descriptor,
@@ -67,7 +74,7 @@ impl Executor {
             let (is_stored, waits) = (*attempts != before, &mut attempts.waits);
             let decide = || expressions.decide(result, (job.retries, waits), mask);
             let outcome = if job.is_ad_hoc() { Outcome::of_step(step, decide) } else { decide() };
-            let mut outcome = outcome.unless_rounded(&call.rounded);
+            let mut outcome = outcome.unless_altered(&call.losses);
             attempts.is_calling_tool = false;
             if let Outcome::Fail { variables, .. } = &mut outcome
                 && (is_stored || *attempts != before || self.descriptor.is_agent)
@@ -100,9 +107,18 @@ impl Executor {
     fn input(&self, call: &mut Call<'_>, grants: Grants) -> Result<Input, String> {
         let parsed = serde_json::from_str::<serde_json::Map<_, _>>(call.job.variables.get());
         let mut inputs = parsed.map_err(|error| format!("the input cannot be read: {error}"))?;
+        let hides_cluster_variables = inputs.remove(NAMESPACE).is_some() && !grants.sets(NAMESPACE);
         call.mask.add_resolved(&call.job.custom_headers, &inputs)?;
         // A process variable fills an input that the model leaves out. It must not steer a call that has secrets.
         if grants.has_secrets() || !call.mask.is_empty() {
+            if hides_cluster_variables
+                && call.mappings().iter().any(|it| reads_cluster_variable(&it.1))
+            {
+                return Err(format!(
+                    "the process variable '{NAMESPACE}' hides the cluster variables that this task reads, so it could \
+                     choose where a secret goes; cancel the instance, and give that variable another name"
+                ));
+            }
             inputs.retain(|name, _| grants.sets(name) || name == "body");
         }
         inputs.remove(attempts::VARIABLE);

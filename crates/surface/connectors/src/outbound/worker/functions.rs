@@ -8,8 +8,8 @@ use serde_json::Value;
 
 use crate::cluster::documents;
 use crate::data::feel::{self, Feel, Scope};
+use crate::data::loss::Losses;
 use crate::data::media;
-use crate::data::precision::Rounded;
 use crate::failure::Failure;
 use crate::outbound::connector::Call;
 use crate::outbound::http::packed;
@@ -36,19 +36,24 @@ async fn evaluate(call: &mut Call<'_>, function: &Value) -> Result<Value, Failur
         ("base64", Value::String(text)) => call.mask.base64(text).into(),
         ("base64", _) => BASE64_STANDARD.encode(call.document(subject).await?.content).into(),
         ("getText", _) => {
-            media::decode(&call.document(subject).await?.content, option.unwrap_or_default()).into()
+            let content = call.document(subject).await?.content;
+            let decoded = media::decode(&content, option.unwrap_or_default());
+            decoded.exact().ok_or(
+                "the document of getText is not valid text in its charset, by default UTF-8; give the right one as \
+                 the second parameter",
+            )?.into()
         }
         ("getJson", _) => {
             let content = call.document(subject).await?.content;
-            let text = media::decode(&content, "");
-            let json = packed::json(&text, &Mask::default())
+            let decoded = media::decode(&content, "");
+            let json = packed::json(&decoded.text, &Mask::default())
                 .map_err(|error| format!("getJson needs a JSON document: {error}"))?;
             let value = match Feel::parse("the expression of getJson", option.unwrap_or_default())?
             {
                 Some(expression) => expression.evaluate(&Scope::of_context(&json))?,
                 None => feel::to_json("getJson", &json.to_msgpack())?,
             };
-            Rounded::of(&text).check("the document of getJson", &value)?;
+            Losses::of(&decoded).check("the document of getJson", &value)?;
             value
         }
         ("createLink", _) => {

@@ -9,8 +9,8 @@ use skep_env::{OsRandom, Random};
 use skep_feel::{EvaluationError, Function, NativeFunction, Session, Value as FeelValue};
 
 use crate::data::feel::{self, Feel, ResultMapping, Scope, from_json};
+use crate::data::loss::Losses;
 use crate::data::media::plain;
-use crate::data::precision::Rounded;
 use crate::failure::Failure;
 use crate::limits::{ERROR_VARIABLE_BYTES_MAX, OVERLOAD_BACKOFF, WAIT_MAX, WAITS_MAX};
 use crate::outbound::connector::step::Step;
@@ -64,14 +64,14 @@ impl Outcome {
         }
     }
 
-    /// An incident instead, if the process would continue with a rounded number.
-    pub(super) fn unless_rounded(self, rounded: &Rounded) -> Self {
+    /// An incident instead, if the process would continue with an altered part of the response.
+    pub(super) fn unless_altered(self, losses: &Losses) -> Self {
         const PAYLOAD: &str = "the response";
         let checked = match &self {
-            _ if rounded.is_empty() => Ok(()),
-            Self::Complete(json) => rounded.check(PAYLOAD, json),
+            _ if losses.is_empty() => Ok(()),
+            Self::Complete(json) => losses.check(PAYLOAD, json),
             Self::Step(Step { variables, .. }) | Self::Throw { variables, .. } => {
-                rounded.check(PAYLOAD, &json!(variables))
+                losses.check(PAYLOAD, &json!(variables))
             }
             Self::Fail { .. } | Self::Defer(..) => Ok(()),
         };

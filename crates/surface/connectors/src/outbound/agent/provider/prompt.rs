@@ -68,7 +68,13 @@ fn parts_of(File { name, media_type, content }: File) -> Result<[Part; 2], Strin
     let part = match Medium::of(essence) {
         Some(Medium::Text) => {
             let charset = parameters.split_once("charset=").unwrap_or_default().1;
-            let text = media::decode(&content, charset.split(';').next().unwrap_or_default());
+            let decoded = media::decode(&content, charset.split(';').next().unwrap_or_default());
+            let text = decoded.exact().ok_or_else(|| {
+                format!(
+                    "the document '{name}' is not valid text in its charset, by default UTF-8; name the right one in \
+                     its content type"
+                )
+            })?;
             Part::Text(if text.trim().is_empty() {
                 "(empty)".to_owned()
             } else {
