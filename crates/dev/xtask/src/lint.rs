@@ -7,7 +7,7 @@ use std::process::Command;
 
 use crate::compat::{Places, Suite, feel_oracle, operaton, placement, toolchains, workers};
 use crate::shell::{self, Outcome, run_quietly};
-use crate::workspace;
+use crate::{search_test, workspace};
 
 /// An example, the names of its checks, and those of them that its build does not run.
 type Language = (Suite, &'static str, fn(&Places) -> Outcome);
@@ -82,11 +82,19 @@ fn python(places: &Places) -> Outcome {
     let root = workspace::root();
     let tests = PYTHON_TESTS.map(|file| root.join(file));
     run_quietly(ruff("check", places).args(["--ignore", "ANN"]).args(tests))?;
+    let placement = placement::SUITE.build(&root, &places.target)?;
+    // It has no requirements, so any environment will do.
+    let searches = Places {
+        sources: root.join(search_test::FOLDER),
+        made: tools.clone(),
+        target: places.target.clone(),
+    };
     // These suites are checked as strictly as the example, but not the folders that they import from.
     for (program, imported) in [
         (places, ""),
         (&operaton::SUITE.build(&root, &places.target)?, ""),
-        (&placement::SUITE.build(&root, &places.target)?, "../contract:../camunda8"),
+        (&placement, "../contract:../camunda8"),
+        (&searches, "../contract:../camunda8"),
     ] {
         run_quietly(&mut ruff("check", program))?;
         run_quietly(ruff("format", program).arg("--diff"))?;

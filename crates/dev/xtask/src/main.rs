@@ -33,6 +33,7 @@ mod package_test;
 mod portable;
 mod profile;
 mod revision;
+mod search_test;
 mod section;
 mod shell;
 mod sim;
@@ -105,6 +106,8 @@ enum Task {
     OperatonTest(compat::operaton::Options),
     /// Run REST and gRPC scenarios on one partition and on three, and compare the responses
     PlacementTest(compat::placement::Options),
+    /// Send random commands and searches to this build and to another, and compare the responses
+    SearchTest(search_test::Options),
     /// Compare generated FEEL expressions and decision tables with feel-scala and dmn-scala
     FeelOracle(compat::feel_oracle::Options),
     /// Run the dashboard's queries and the alert rules on a real Prometheus that scrapes a loaded cluster
@@ -197,6 +200,7 @@ fn main() -> ExitCode {
         Task::LoginTest(options) => compat::login::run(&options),
         Task::OperatonTest(options) => compat::operaton::run(&options),
         Task::PlacementTest(options) => compat::placement::run(&options),
+        Task::SearchTest(options) => search_test::run(&options),
         Task::FeelOracle(options) => compat::feel_oracle::run(&options),
         Task::MonitoringTest(options) => monitoring::run(&options),
         Task::ChaosCompat { only, write } => chaos_compat::run(only.as_deref(), write),
