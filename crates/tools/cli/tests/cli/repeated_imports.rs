@@ -185,7 +185,7 @@ fn a_verification_names_the_messages_and_pauses_that_the_source_has_dropped() {
     assert_eq!(warnings(), json!([]));
 
     let dropped = |server: &Server| {
-        let messages = server.json(&["list", "messages"]);
+        let messages = server.json(&["list", "buffered-messages"]);
         let found = messages.as_array().unwrap().iter().find(|it| it["name"] == "dropped");
         found.unwrap()["messageKey"].as_str().unwrap().to_owned()
     };
