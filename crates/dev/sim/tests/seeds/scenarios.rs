@@ -35,6 +35,11 @@ fn an_unreadable_view_is_not_given_up() {
     holds("reads-of-the-only-view-fail-before-a-crash");
 }
 
+#[test]
+fn a_view_is_not_reported_as_searchable_after_a_failed_read() {
+    holds("a-read-of-a-view-fails-just-before-the-check");
+}
+
 /// A follower stayed behind for five minutes.
 #[test]
 fn a_lost_piece_of_a_snapshot_is_sent_again() {

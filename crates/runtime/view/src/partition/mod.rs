@@ -108,6 +108,8 @@ impl Partition {
     pub(crate) fn report(&self) -> Report {
         let phase = match *self.written.borrow() {
             _ if self.is_blocked() => Phase::Stopped(ViewError::NoSpace.to_string()),
+            // Searches fail from the failed read on, but the recovery begins only with the next maintenance.
+            _ if self.database.is_damaged() => Phase::Seeding,
             Some(position) if !self.has_gap() && !self.is_outdone() => Phase::Searchable(position),
             Some(_) | None => Phase::Seeding,
         };
