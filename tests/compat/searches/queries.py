@@ -116,7 +116,8 @@ class Queries:
                 self.related[row.get("processInstanceKey", "")][path].append(row)
             for row in self.rows[path]:
                 for name, value in row.items():
-                    self.values[name].append(value)
+                    if value is not None:
+                        self.values[name].append(value)
         return total
 
     def all_rows(self, path: str) -> list[Row]:
@@ -130,8 +131,8 @@ class Queries:
         return rows
 
     def compare_one(self) -> None:
-        # Lists have most of the fields and operators.
-        weights = [8 if it.is_list() else 1 for it in self.operations]
+        # Lists have most of the fields and operators, and some lookups match few rows.
+        weights = [8 if it.is_list() or self.found[str(it)] < 10 else 1 for it in self.operations]
         (operation,) = self.random.choices(self.operations, weights)
         row = self.context(operation)
         path = self.path(operation, row)
@@ -226,11 +227,11 @@ class Queries:
         return self.value(schema, parent if member.startswith("$") else member, row)
 
     def pattern(self, text: str) -> str:
-        # Only a whole key can be translated.
+        # Only a whole key can be translated, and single digits would match parts of keys.
         if KEY.search(text):
             return f"{text}*"
         start = self.random.randrange(min(len(text), 20) + 1)
-        part = re.sub(r"[*?\\]", "?", text[start : start + self.random.randrange(1, 8)])
+        part = re.sub(r"[*?\\0-9]", "?", text[start : start + self.random.randrange(1, 8)])
         return self.random.choice((f"*{part}*", f"*{part.upper()}*", f"{text[:start]}*"))
 
     def scalar(self, schema: Schema, name: str, row: Row) -> Json:
@@ -252,7 +253,7 @@ class Queries:
         if schema.get("format") == "date-time":
             return timestamp(self.random.randrange(START_MS, self.mirror.now_ms))
         if name.endswith("Key"):
-            return self.random.choice(self.values["elementInstanceKey"]) or "1"
+            return self.random.choice(self.values["elementInstanceKey"])
         return "none"
 
 
