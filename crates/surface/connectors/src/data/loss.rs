@@ -1,4 +1,4 @@
-//! What reading a payload has altered. An output may use the rest of the payload, but must not copy an altered part.
+//! Detects lossy decoding of a payload: rounded numbers and replacement characters. An output must not contain either.
 
 use std::fmt::Display;
 

@@ -90,7 +90,7 @@ impl Worker {
         }
         let Executor { shared, descriptor, .. } = &self.executor;
         let variables =
-            [descriptor.inputs(), vec![attempts::VARIABLE, executor::NAMESPACE]].concat();
+            [descriptor.inputs(), vec![attempts::VARIABLE, skep_bpmn::secrets::ROOT]].concat();
         let request = json!({
             "type": descriptor.job_type, "worker": WORKER_NAME, "fetchVariable": variables,
             "maxJobsToActivate": jobs_max, "timeout": JOB_LEASE.as_millis(), "requestTimeout": POLL_TIMEOUT.as_millis(),

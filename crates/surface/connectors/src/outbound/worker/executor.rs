@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use serde_json::Value;
+use skep_bpmn::secrets::ROOT;
 use skep_rest_model::KnownError;
 use tokio::sync::OnceCell;
 
@@ -22,9 +23,6 @@ use crate::secrets::{Grants, Substitution};
 use crate::shared::Shared;
 
 /// Executes the jobs of one connector.
-/// The root of `camunda.vars`. A process variable of this name takes its place.
-pub(super) const NAMESPACE: &str = "camunda";
-
 fn reads_cluster_variable(expression: &str) -> bool {
     expression.replace(|it: char| it.is_whitespace() || it == '`', "").contains("camunda.vars")
 }
@@ -107,7 +105,7 @@ impl Executor {
     fn input(&self, call: &mut Call<'_>, grants: Grants) -> Result<Input, String> {
         let parsed = serde_json::from_str::<serde_json::Map<_, _>>(call.job.variables.get());
         let mut inputs = parsed.map_err(|error| format!("the input cannot be read: {error}"))?;
-        let hides_cluster_variables = inputs.remove(NAMESPACE).is_some() && !grants.sets(NAMESPACE);
+        let hides_cluster_variables = inputs.remove(ROOT).is_some() && !grants.sets(ROOT);
         call.mask.add_resolved(&call.job.custom_headers, &inputs)?;
         // A process variable fills an input that the model leaves out. It must not steer a call that has secrets.
         if grants.has_secrets() || !call.mask.is_empty() {
@@ -115,7 +113,7 @@ impl Executor {
                 && call.mappings().iter().any(|it| reads_cluster_variable(&it.1))
             {
                 return Err(format!(
-                    "the process variable '{NAMESPACE}' hides the cluster variables that this task reads, so it could \
+                    "the process variable '{ROOT}' hides the cluster variables that this task reads, so it could \
                      choose where a secret goes; cancel the instance, and give that variable another name"
                 ));
             }
