@@ -7,10 +7,10 @@
 //!
 //! | layer | contents |
 //! |---|---|
-//! | [`limits`], `error` | constants and the error type |
+//! | [`limits`], `varint`, `error` | constants, the encoding of numbers, and the error type |
 //! | `files`, `schema`, `term`, `blocking` | page checksums and snapshots; tables and migrations; the index of variables; threads |
 //! | [`entity`] | one file for each entity: its row, its search fields and its result |
-//! | [`statistic`], [`analytics`] | the declarations and results of aggregating queries |
+//! | [`statistic`], [`analytics`], `packed` | the declarations and results of aggregating queries; blocks of rows, and their virtual tables |
 //! | `request` | requests and responses |
 //! | `batch` | rows that wait in memory for the next transaction |
 //! | `aggregate` | derived tables: rollups, counts and task assignments |
@@ -39,6 +39,7 @@ mod error;
 mod files;
 mod indexer;
 pub mod limits;
+mod packed;
 mod partition;
 mod recovery;
 mod request;
@@ -47,6 +48,7 @@ mod schema;
 mod search;
 pub mod statistic;
 mod term;
+mod varint;
 mod view;
 mod write;
 

@@ -39,6 +39,22 @@ pub(crate) const ROWS_DEFERRED_MAX: usize = 50_000;
 /// Rows in one multi-row `INSERT`. More make the statement longer, and hardly faster.
 pub(crate) const ROWS_PER_STATEMENT: usize = 32;
 
+/// Bytes of a block of elements or jobs: eight fill a page of the database. Reading one row decodes its whole block, about a
+/// hundred rows. Tests have few rows.
+pub(crate) const BLOCK_BYTES: usize = if cfg!(test) { 100 } else { 1_004 };
+
+/// Bytes of a block of variables, whose rows are longer: four fill a page.
+pub(crate) const VARIABLE_BLOCK_BYTES: usize = if cfg!(test) { 100 } else { 2_026 };
+
+/// Bytes of a name and a value up to which a variable is packed. Beyond that, a row of its own costs little more.
+pub(crate) const PACKED_VARIABLE_BYTES_MAX: usize = 512;
+
+/// Keys in one row of an instance's index. Longer rows would overflow their page, which slows every seek.
+pub(crate) const KEYS_LISTED_MAX: usize = if cfg!(test) { 5 } else { 256 };
+
+/// Decoded blocks of one table that a statement keeps: about 2 MB. Instances that ran at the same time share them.
+pub(crate) const BLOCKS_CACHED_MAX: usize = if cfg!(test) { 3 } else { 128 };
+
 /// Bytes of values in a batch. With its other rows they fit into [`WAL_BYTES_KEPT`]: growing a WAL costs more than
 /// overwriting it.
 pub(crate) const BYTES_WAITING_MAX: usize = 4 * 1024 * 1024;
@@ -102,7 +118,7 @@ pub(crate) const INSTANCES_SWEPT_AT_ONCE: usize = 256;
 pub(crate) const BULK_INSTANCES_MIN: usize = 64;
 
 /// Keys between two spans of deleted variables up to which one statement deletes both: skipping them is quicker than another.
-pub(crate) const SPAN_GAP_MAX: u64 = 32;
+pub(crate) const SPAN_GAP_MAX: i64 = 32;
 
 /// Free bytes, beyond what the engine is about to need, below which the disk is nearly full: free pages are returned to it,
 /// and the policy `delete` evicts. A new journal segment and the reserve still fit.

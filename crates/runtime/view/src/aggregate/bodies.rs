@@ -79,7 +79,7 @@ pub(super) fn backfill_start(
     end: Key,
     rows: usize,
 ) -> rusqlite::Result<Key> {
-    let sql = "SELECT key FROM element_instance WHERE key < ? ORDER BY key DESC LIMIT 1 OFFSET ?";
+    let sql = "SELECT key FROM all_element WHERE key < ? ORDER BY key DESC LIMIT 1 OFFSET ?";
     let start = connection.prepare_cached(sql)?.query_row((end, rows), |row| row.get(0));
     Ok(start.optional()?.unwrap_or_default())
 }
@@ -99,6 +99,7 @@ mod tests {
         let mut connection = Connection::open_in_memory().unwrap();
         functions::add(&connection).unwrap();
         schema::migrate(&mut connection, 0, false).unwrap();
+        crate::packed::register(&connection).unwrap();
         for (key, expected) in [(1, 1), (2, 2)] {
             let earlier = format!(
                 "INSERT INTO element_instance (key, definition, element_id, kind, state) VALUES ({key}, 7, 'a', 19, 0);

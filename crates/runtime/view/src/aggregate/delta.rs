@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 
 use prost::Message;
-use rusqlite::types::Type;
+use rusqlite::types::{FromSql, Type};
 use rusqlite::{OptionalExtension, Row, Transaction, params};
 use skep_protocol::{ElementType, Key};
 
 use crate::analytics::{Counts, Histogram, Metrics};
 use crate::entity::state::{ElementState, InstanceState};
 use crate::entity::{ElementInstance, Incident, ProcessInstance};
+use crate::packed::ELEMENTS;
+use crate::packed::block::PackedRow;
 use crate::schema::MINUTE_MS;
 
 /// The bucket widths in milliseconds, each a multiple of the one before: a minute, an hour and a UTC day.
@@ -72,6 +74,18 @@ impl<'a> Fact<'a> {
             state: row.get(3)?,
             started: row.get(4)?,
             ended: row.get(5)?,
+        })
+    }
+
+    /// Reads a packed element instance.
+    pub(crate) fn of_packed(row: PackedRow<'a>) -> rusqlite::Result<Self> {
+        Ok(Self {
+            kind: FromSql::column_result(row.value(const { ELEMENTS.column("kind") }))?,
+            definition: FromSql::column_result(row.value(const { ELEMENTS.column("definition") }))?,
+            element_id: row.value(const { ELEMENTS.column("element_id") }).as_str_or_null()?,
+            state: FromSql::column_result(row.value(const { ELEMENTS.column("state") }))?,
+            started: FromSql::column_result(row.value(const { ELEMENTS.column("started") }))?,
+            ended: FromSql::column_result(row.value(const { ELEMENTS.column("ended") }))?,
         })
     }
 

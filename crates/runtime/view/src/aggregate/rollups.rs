@@ -10,6 +10,8 @@ use crate::batch::Batch;
 const INSTANCES: &str = "SELECT 1, definition, NULL, state, started, ended FROM process_instance";
 const ELEMENTS: &str =
     "SELECT kind, definition, element_id, state, started, ended FROM element_instance";
+const ALL_ELEMENTS: &str =
+    "SELECT kind, definition, element_id, state, started, ended FROM all_element";
 const INCIDENTS: &str = "SELECT -1, definition, element_id, NULL, created, NULL FROM incident";
 
 /// The lowest key that the rollups include; 0 when the backfill is done.
@@ -66,14 +68,14 @@ pub(crate) fn backfill(transaction: &Transaction<'_>, rows_max: usize) -> rusqli
         return Ok(false);
     }
     let mut begin: Key = 0;
-    for table in ["process_instance", "element_instance", "incident"] {
+    for table in ["process_instance", "all_element", "incident"] {
         let sql =
             format!("SELECT key FROM {table} WHERE key < ? ORDER BY key DESC LIMIT 1 OFFSET ?");
         let last = transaction.query_row(&sql, (end, rows_max - 1), |row| row.get(0)).optional()?;
         begin = begin.max(last.unwrap_or_default());
     }
     let mut delta = Delta::default();
-    for facts in [INSTANCES, ELEMENTS, INCIDENTS] {
+    for facts in [INSTANCES, ALL_ELEMENTS, INCIDENTS] {
         let sql = format!("{facts} WHERE key >= ? AND key < ?");
         count_all(transaction, &sql, (begin, end), &mut delta, 1)?;
     }

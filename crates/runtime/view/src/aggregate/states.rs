@@ -107,7 +107,7 @@ fn count_some_older(transaction: &Transaction<'_>, rows: usize) -> rusqlite::Res
 /// Count the rows in a half-open range of keys.
 const OLDER: [&str; 3] = [
     "INSERT INTO state_count
-       SELECT coalesce(definition, 0), coalesce(element_id, ''), coalesce(state, -1), count(*) FROM element_instance
+       SELECT coalesce(definition, 0), coalesce(element_id, ''), coalesce(state, -1), count(*) FROM all_element
        WHERE key >= ? AND key < ? GROUP BY 1, 2, 3
      ON CONFLICT DO UPDATE SET count = count + excluded.count",
     "INSERT INTO state_count
@@ -115,7 +115,7 @@ const OLDER: [&str; 3] = [
        WHERE key >= ? AND key < ? GROUP BY 1, 2, 3
      ON CONFLICT DO UPDATE SET count = count + excluded.count",
     "INSERT OR IGNORE INTO migrated_definition
-       WITH moved (before, after) AS (SELECT e.definition, p.definition FROM element_instance e
+       WITH moved (before, after) AS (SELECT e.definition, p.definition FROM all_element e
          JOIN process_instance p ON p.key = e.instance AND p.definition != e.definition WHERE e.key >= ? AND e.key < ?)
        SELECT before FROM moved UNION SELECT after FROM moved",
 ];
@@ -242,7 +242,7 @@ mod tests {
                 if step == 20 && seed % 2 == 0 {
                     // As a database of schema 1 is opened.
                     let sql = "DELETE FROM state_count; DELETE FROM migrated_definition; UPDATE place SET counted_from =
-                        (SELECT max(key) + 1 FROM (SELECT key FROM element_instance UNION SELECT key FROM process_instance))";
+                        (SELECT max(key) + 1 FROM (SELECT key FROM all_element UNION SELECT key FROM process_instance))";
                     database.transact(|it| it.execute_batch(sql)).unwrap();
                 } else if step == 15 && seed % 3 == 0 {
                     // As after a rollback.

@@ -91,7 +91,7 @@ fn scanned(
 ) -> (Counts, Vec<i64>) {
     let of_element = element.map(|id| format!("element_id = '{id}' AND")).unwrap_or_default();
     let (rows, timed) = match element {
-        Some(_) => (format!("element_instance WHERE kind != 19 AND {of_element}"), "1"),
+        Some(_) => (format!("all_element WHERE kind != 19 AND {of_element}"), "1"),
         None => ("process_instance WHERE".to_owned(), "state = 1"),
     };
     let find = |what: &str, rows: &str, time: &str, condition: &str| {
@@ -146,7 +146,7 @@ fn rollup_rows(database: &Database) -> i64 {
 fn analytics_equal_the_rows_through_migration_deletion_backfill_and_purge() {
     for seed in 0..8 {
         let mut random = SmallRng::seed_from_u64(seed);
-        let database = Database::in_memory().unwrap();
+        let database = Database::packing();
         let mut instances = 0;
         for step in 0..40 {
             let mut batch = Batch { is_purge: step == 10 && seed % 4 == 1, ..Batch::default() };

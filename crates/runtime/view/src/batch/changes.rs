@@ -155,7 +155,7 @@ impl Changes {
             return Ok(Changed { is_much: true, ..Changed::default() });
         }
         let mut of_job =
-            connection.prepare_cached("SELECT instance, definition FROM job WHERE key = ?")?;
+            connection.prepare_cached("SELECT instance, definition FROM all_job WHERE key = ?")?;
         for job in std::mem::take(&mut all.jobs) {
             let found = of_job.query_row([job], |row| Ok((row.get(0)?, row.get(1)?))).optional()?;
             if let Some((Some(instance), Some(definition))) = found {
@@ -180,7 +180,7 @@ mod tests {
 
     fn since(changes: &Changes, position: u64) -> (Vec<Key>, bool) {
         let connection = Connection::open_in_memory().unwrap();
-        connection.execute("CREATE TABLE job (key, instance, definition)", []).unwrap();
+        connection.execute("CREATE TABLE all_job (key, instance, definition)", []).unwrap();
         let changed = changes.since(position, &connection).unwrap();
         (changed.instances, changed.is_much)
     }

@@ -211,8 +211,7 @@ pub(crate) fn has_tenants(connection: &Connection) -> rusqlite::Result<bool> {
 
 /// Queries for the tenant of a definition and of a job.
 const OF_DEFINITION: &str = "SELECT tenant_id FROM definition_tenant WHERE definition_key = ?";
-const OF_JOB: &str =
-    "SELECT tenant_id FROM job JOIN definition_tenant ON definition_key = definition WHERE key = ?";
+const OF_JOB: &str = "SELECT tenant_id FROM all_job JOIN definition_tenant ON definition_key = definition WHERE key = ?";
 
 const ADD_JOB_COUNTS: &str = "\
     created = created + excluded.created, last_created = coalesce(excluded.last_created, last_created), \

@@ -9,7 +9,10 @@ use rusqlite::types::{ToSqlOutput, ValueRef};
 use skep_feel::msgpack::append_json_bytes;
 use skep_protocol::{Key, NO_KEY};
 
-use crate::limits::VALUE_REMEMBERED_BYTES_MIN;
+use crate::limits::{PACKED_VARIABLE_BYTES_MAX, VALUE_REMEMBERED_BYTES_MIN};
+use crate::packed::VARIABLES;
+use crate::packed::index::Entries;
+use crate::packed::store::{Appender, Extent, candidates, remove_keys};
 use crate::schema::row;
 use crate::term;
 
@@ -149,44 +152,79 @@ impl Variables {
         Cow::Owned(rows)
     }
 
-    pub(crate) fn write(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    /// Writes the variables with their spans and terms. With `packs_rows`, small new ones go into blocks.
+    pub(crate) fn write(
+        &self,
+        transaction: &Transaction<'_>,
+        packs_rows: bool,
+    ) -> rusqlite::Result<()> {
         if self.rows.is_empty() {
             return Ok(());
         }
-        let last = "SELECT coalesce(max(key), 0) FROM variable_row";
-        let mut last: Key = transaction.prepare_cached(last)?.query_row([], |row| row.get(0))?;
-        let (rows, mut spans) = (self.latest(), Spans::default());
+        let (rows, extent) = (self.latest(), Extent::of(transaction, &VARIABLES)?);
+        let keys = rows.iter().map(|row| row.identity.key);
+        let (candidates, mut unpacked) = (candidates(transaction, &VARIABLES, keys)?, Vec::new());
+        remove_keys(transaction, &VARIABLES, &candidates, |row| {
+            unpacked.push(row.key().cast_unsigned());
+            Ok(())
+        })?;
+        let (mut spans, mut plain, mut entries) =
+            (Spans::default(), Vec::new(), Entries::default());
+        let mut blocks = Appender::new(transaction, &VARIABLES, &mut entries);
         let mut terms = Vec::with_capacity(rows.len());
-        row::write(transaction, REPLACE, 5, rows.iter(), |parameters, row| {
+        for row in rows.iter() {
             let Identity { key, instance, scope, is_update } = row.identity;
-            if !(is_update && is_known(transaction, key)?) {
+            let has_span = is_update && is_plain(transaction, key)?;
+            if !has_span && unpacked.binary_search(&key).is_err() {
                 spans.add(key, instance, scope);
             }
-            terms.extend(
-                term::of_joined(&self.texts[row.name.start..row.end]).map(|sum| (sum, key)),
-            );
+            let joined = &self.texts[row.name.start..row.end];
+            terms.extend(term::of_joined(joined).map(|sum| (sum, key)));
+            if packs_rows && extent.precedes(key) && joined.len() <= PACKED_VARIABLE_BYTES_MAX {
+                let [instance, scope] =
+                    [instance, scope].map(|it| ValueRef::Integer(it.cast_signed()));
+                let [name, value] = self.name_and_value(row);
+                blocks.push(key.cast_signed(), &[instance, scope, name, value])?;
+            } else {
+                plain.push(row);
+            }
+        }
+        blocks.finish()?;
+        self.write_plain(transaction, &plain, extent.plain)?;
+        spans.write(transaction)?;
+        term::add(transaction, &terms)
+    }
+
+    /// `last` is the highest key in the table.
+    fn write_plain(
+        &self,
+        transaction: &Transaction<'_>,
+        rows: &[&Variable],
+        mut last: Key,
+    ) -> rusqlite::Result<()> {
+        row::write(transaction, REPLACE, 5, rows.iter(), |parameters, row| {
+            let Identity { key, instance, scope, .. } = row.identity;
             // For NULL, SQLite takes the key after the last one, and appends the row without a b-tree search.
             parameters.bind(&Some(key).filter(|key| *key != last + 1))?;
             last = last.max(key);
             parameters.bind(&key.wrapping_sub(instance).cast_signed())?;
             parameters.bind(&Some(scope).filter(|scope| *scope != instance))?;
-            parameters.bind(&text(&self.texts[row.name.clone()]))?;
-            parameters.bind(&text(&self.texts[row.value()]))
-        })?;
-        spans.write(transaction)?;
-        term::add(transaction, &terms)
+            let [name, value] = self.name_and_value(row).map(ToSqlOutput::Borrowed);
+            parameters.bind(&name)?;
+            parameters.bind(&value)
+        })
     }
-}
 
-fn text(utf8: &[u8]) -> ToSqlOutput<'_> {
-    ToSqlOutput::Borrowed(ValueRef::Text(utf8))
+    fn name_and_value(&self, row: &Variable) -> [ValueRef<'_>; 2] {
+        [ValueRef::Text(&self.texts[row.name.clone()]), ValueRef::Text(&self.texts[row.value()])]
+    }
 }
 
 const REPLACE: &str = "INSERT OR REPLACE INTO variable_row VALUES $rows";
 
 /// Whether `variable_row` has this variable. A row of schema 1 is deleted, so that the new value is stored in the current
 /// format.
-fn is_known(transaction: &Transaction<'_>, key: Key) -> rusqlite::Result<bool> {
+fn is_plain(transaction: &Transaction<'_>, key: Key) -> rusqlite::Result<bool> {
     transaction.prepare_cached("DELETE FROM old_variable WHERE key = ?")?.execute([key])?;
     transaction.prepare_cached("SELECT 1 FROM variable_row WHERE key = ?")?.exists([key])
 }
@@ -255,7 +293,7 @@ mod tests {
             for key in keys {
                 variables.add(identity(key), "key", |json| json.push_str(&key.to_string()));
             }
-            database.transact(|it| variables.write(it)).unwrap();
+            database.transact(|it| variables.write(it, false)).unwrap();
             variables = variables.recycled();
         }
         let sql = "SELECT count(*), sum(value = CAST(key AS TEXT) AND instance = 1) FROM variable";

@@ -23,10 +23,11 @@ use crate::limits::{
     BUSY_TIMEOUT, CACHE_KIB, INDEXED_AT_START_BYTES, PROGRESS_HANDLER_STEPS, ROWS_BACKFILLED,
     VACUUM_PAGES, WAL_BYTES_KEPT, WAL_CHECKPOINT_PAGES,
 };
+use crate::packed;
 use crate::schema::coverage::Coverage;
 use crate::schema::{self, indexes, rollback};
 use crate::search::caller::CatalogCache;
-use crate::write::store;
+use crate::write::store::{self, Format};
 
 /// The database of one partition, in a file or in memory.
 #[derive(Debug, Default)]
@@ -44,6 +45,8 @@ pub(crate) struct Database {
     pub(crate) has_checksums: bool,
     /// See [`rollback`]. Changed only while `writer` is locked.
     allows_rollback: AtomicBool,
+    /// It has [`schema::PACKED_VERSION`]. Changed only while `writer` is locked.
+    packs_rows: AtomicBool,
     /// A search or a snapshot has read a damaged or unreadable page.
     is_damaged: Arc<AtomicBool>,
     /// See [`Self::take_swept`].
@@ -101,7 +104,8 @@ impl Database {
         checksum::read_page(&connection, 0, &mut header)?;
         let has_checksums = checksum::is_enabled(&header);
         let (writer, path) = (Mutex::new(Some(connection)), Some(path.to_owned()));
-        Ok(Self { writer, path, has_checksums, allows_rollback, ..Self::default() })
+        let packs_rows = (version == schema::PACKED_VERSION).into();
+        Ok(Self { writer, path, has_checksums, allows_rollback, packs_rows, ..Self::default() })
     }
 
     fn of(writer: Connection) -> Self {
@@ -127,7 +131,7 @@ impl Database {
         Backup::new(&source, &mut connection)?.step(-1)?;
         let version = schema::version(&connection, "the copy")?;
         prepare(&mut connection, version, FeatureLevel::LATEST)?;
-        Ok(Self::of(connection))
+        Ok(Self { packs_rows: (version == schema::PACKED_VERSION).into(), ..Self::of(connection) })
     }
 
     fn writer(&self) -> Result<MappedMutexGuard<'_, Connection>, ViewError> {
@@ -156,6 +160,27 @@ impl Database {
         rollback::close(&mut connection)?;
         self.allows_rollback.store(false, Ordering::Relaxed);
         Ok(())
+    }
+
+    /// Whether new rows are packed.
+    pub(crate) fn packs_rows(&self) -> bool {
+        self.packs_rows.load(Ordering::Relaxed)
+    }
+
+    /// Packs new rows from now on: releases below feature level 4 refuse the database afterwards.
+    pub(crate) fn start_packing(&self) -> Result<(), ViewError> {
+        let connection = self.writer()?;
+        connection.pragma_update(None, "user_version", schema::PACKED_VERSION)?;
+        self.packs_rows.store(true, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// An empty database in memory that packs its rows.
+    #[cfg(test)]
+    pub(crate) fn packing() -> Self {
+        let database = Self::in_memory().unwrap();
+        database.start_packing().unwrap();
+        database
     }
 
     /// Whether a search or a snapshot found damage.
@@ -203,7 +228,9 @@ impl Database {
 
     /// Writes a batch and its log position in one transaction.
     pub(crate) fn write(&self, batch: &Batch, written: Watermark) -> Result<(), ViewError> {
-        let swept = self.transact(|it| store::write(it, batch, written, self.allows_rollback()))?;
+        let format =
+            || Format { allows_rollback: self.allows_rollback(), packs_rows: self.packs_rows() };
+        let swept = self.transact(|it| store::write(it, batch, written, format()))?;
         self.swept.fetch_add(swept, Ordering::Relaxed);
         if batch.changes_definitions() {
             self.catalog.invalidate();
@@ -294,7 +321,12 @@ impl Database {
             return Err(ViewError::Closed);
         }
         let kept = self.readers.lock().pop();
-        let found = kept.map_or_else(|| open_reader(path), Ok).and_then(|connection| {
+        let open = || -> Result<Connection, ViewError> {
+            let connection = open_reader(path)?;
+            packed::register(&connection)?;
+            Ok(connection)
+        };
+        let found = kept.map_or_else(open, Ok).and_then(|connection| {
             let found = in_time(&connection, time_limit, &self.is_closed, steps, search);
             self.readers.lock().push(connection);
             found
@@ -348,6 +380,7 @@ fn prepare(
         level == FeatureLevel::V1 && (had_window || version <= rollback::USER_VERSION);
     schema::migrate(connection, version, allows_rollback || had_window)?;
     crate::entity::add_columns(connection)?;
+    packed::register(connection)?;
     if had_window {
         rollback::catch_up(connection)?;
         if !allows_rollback {

@@ -60,11 +60,11 @@ pub const BATCH_ITEMS: Entity = Entity {
         opaque_key("itemKey", "t.item").also_key().lookup(),
         key("processInstanceKey", PROCESS_INSTANCE).via(
             "t.item IN ($ UNION ALL SELECT key FROM incident WHERE instance IN ($) \
-             UNION ALL SELECT key FROM job WHERE instance IN ($))",
+             UNION ALL SELECT key FROM all_job WHERE instance IN ($))",
         ),
         root(
             "(SELECT root FROM process_instance WHERE key = coalesce((SELECT instance FROM incident \
-             WHERE key = t.item), (SELECT instance FROM job WHERE key = t.item), t.item))",
+             WHERE key = t.item), (SELECT instance FROM all_job WHERE key = t.item), t.item))",
         ),
         choice("state", STATE, STATES),
         choice("operationType", "b.kind", BATCH_TYPE_NAMES).only_filters(),
@@ -78,7 +78,7 @@ pub const BATCH_ITEMS: Entity = Entity {
 
 /// An item is a process instance, or an incident or a job of one. A deleted decision evaluation (type 9) has none.
 const PROCESS_INSTANCE: &str = "coalesce((SELECT instance FROM incident WHERE key = t.item), \
-                                (SELECT instance FROM job WHERE key = t.item), iif(b.kind = 9, NULL, t.item))";
+                                (SELECT instance FROM all_job WHERE key = t.item), iif(b.kind = 9, NULL, t.item))";
 
 const STATES: &[&str] = &["ACTIVE", "COMPLETED", "SKIPPED", "CANCELED", "FAILED"];
 

@@ -18,7 +18,7 @@ row! {
 pub const ELEMENT_INSTANCES: Entity = Entity {
     name: "element-instances",
     one: "an element instance",
-    from: "element_instance e LEFT JOIN process_definition d ON d.key = e.definition \
+    from: "all_element e LEFT JOIN process_definition d ON d.key = e.definition \
            LEFT JOIN element n ON n.definition = e.definition AND n.id = e.element_id",
     access: Access::of_process("e.definition"),
     columns: &[

@@ -37,7 +37,7 @@ pub const INCIDENTS: Entity = Entity {
         choice("state", "i.state", IncidentState::NAMES).implies(&["ACTIVE"], "i.ended IS NULL"),
         key("jobKey", "nullif(i.job, 0)")
             .or_null()
-            .via("i.instance IN (SELECT instance FROM job WHERE key IN ($))"),
+            .via("i.instance IN (SELECT instance FROM all_job WHERE key IN ($))"),
         tenant(tenant_of!("i.definition")),
         relation(
             OF_PROCESS_INSTANCE,

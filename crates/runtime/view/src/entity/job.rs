@@ -35,7 +35,7 @@ impl Job {
 pub const JOBS: Entity = Entity {
     name: "jobs",
     one: "a job",
-    from: "job j LEFT JOIN process_definition d ON d.key = j.definition",
+    from: "all_job j LEFT JOIN process_definition d ON d.key = j.definition",
     access: Access::of_process("j.definition"),
     columns: &[
         key("jobKey", "j.key").ordered().lookup(),

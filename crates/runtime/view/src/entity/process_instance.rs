@@ -91,16 +91,16 @@ const OF_INCIDENT: &Related = &Related {
 
 /// Element instances.
 const OF_ELEMENT: &Related = &Related {
-    collect: "p.key IN (SELECT e.instance FROM element_instance e WHERE $)",
-    probe: "EXISTS (SELECT 1 FROM element_instance e WHERE e.instance = p.key AND $)",
-    estimate: Some("SELECT 1 FROM element_instance e WHERE $"),
+    collect: "p.key IN (SELECT e.instance FROM all_element e WHERE $)",
+    probe: "EXISTS (SELECT 1 FROM all_element e WHERE e.instance = p.key AND $)",
+    estimate: Some("SELECT 1 FROM all_element e WHERE $"),
 };
 
 /// Items of operations, which are instances, their incidents or their jobs.
 const OF_BATCH: &Related = &Related {
-    collect: "p.key IN (SELECT coalesce((SELECT instance FROM job WHERE key = b.item), \
+    collect: "p.key IN (SELECT coalesce((SELECT instance FROM all_job WHERE key = b.item), \
               (SELECT instance FROM incident WHERE key = b.item), b.item) FROM batch_item b WHERE $)",
-    probe: "EXISTS (SELECT 1 FROM batch_item b WHERE b.item IN (SELECT p.key UNION ALL SELECT key FROM job \
+    probe: "EXISTS (SELECT 1 FROM batch_item b WHERE b.item IN (SELECT p.key UNION ALL SELECT key FROM all_job \
             WHERE instance = p.key UNION ALL SELECT key FROM incident WHERE instance = p.key) AND $)",
     estimate: None,
 };

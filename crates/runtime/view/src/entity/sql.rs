@@ -26,7 +26,7 @@ macro_rules! of_elements {
     ($instance:literal) => {
         concat!(
             $instance,
-            " IN (SELECT coalesce((SELECT instance FROM element_instance WHERE key = k.value), k.value) FROM ($) k)"
+            " IN (SELECT coalesce((SELECT instance FROM all_element WHERE key = k.value), k.value) FROM ($) k)"
         )
     };
 }
@@ -81,9 +81,9 @@ macro_rules! keywords {
             $task,
             "fullText",
             concat!(
-                " OR EXISTS (SELECT 1 FROM variable_span s CROSS JOIN variable_row w ON w.key BETWEEN s.first AND \
+                " OR EXISTS (SELECT 1 FROM variable_span s CROSS JOIN new_variable w ON w.key BETWEEN s.first AND \
                  s.first + s.more WHERE s.owner IN (", $task, ".instance, ", $task, ".element) AND s.is_inner = 0 \
-                 AND coalesce(w.scope, w.key - w.distance) = s.owner AND has_keyword_in_json($, w.value) \
+                 AND w.scope = s.owner AND has_keyword_in_json($, w.value) \
                  UNION ALL SELECT 1 FROM old_variable w WHERE w.instance = ", $task, ".instance \
                  AND w.scope IN (w.instance, ", $task, ".element) AND has_keyword_in_json($, w.value))"
             )

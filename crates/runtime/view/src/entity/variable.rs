@@ -7,21 +7,21 @@ use crate::limits::VALUE_CHARS_MAX;
 pub const VARIABLES: Entity = Entity {
     name: "variables",
     one: "a variable",
-    from: "variable v",
+    from: "all_variable v",
     access: Access::of_process(DEFINITION),
     columns: &[
         key("variableKey", "v.key").ordered().lookup(),
         text("name", "v.name"),
         Column { shown: Shown::Value, ..text("value", "v.value") },
         key("scopeKey", "v.scope").via(concat!(
-            "v.key IN (SELECT w.key FROM variable_span s CROSS JOIN variable_row w ON w.key BETWEEN s.first \
+            "v.key IN (SELECT w.key FROM variable_span s CROSS JOIN new_variable w ON w.key BETWEEN s.first \
              AND s.first + s.more WHERE s.owner IN ($) AND s.is_inner = 0 \
              UNION ALL SELECT key FROM old_variable WHERE ",
             of_elements!("instance"),
             ")"
         )),
         key("processInstanceKey", "v.instance").via(
-            "v.key IN (SELECT w.key FROM variable_span s CROSS JOIN variable_row w ON w.key BETWEEN s.first \
+            "v.key IN (SELECT w.key FROM variable_span s CROSS JOIN new_variable w ON w.key BETWEEN s.first \
              AND s.first + s.more WHERE s.owner IN ($) UNION ALL SELECT key FROM old_variable WHERE instance IN ($))",
         ),
         root("(SELECT root FROM process_instance WHERE key = v.instance)"),
@@ -46,11 +46,11 @@ const METADATA: Column = text("metadata", "NULL").only_shown().json(r#"{"protect
 macro_rules! seen_by_task {
     () => {
         "(WITH RECURSIVE up (scope, instance, height) AS (SELECT element, instance, 0 FROM user_task WHERE key = $ \
-         UNION ALL SELECT e.scope, up.instance, up.height + 1 FROM up CROSS JOIN element_instance e ON e.key = up.scope) \
+         UNION ALL SELECT e.scope, up.instance, up.height + 1 FROM up CROSS JOIN all_element e ON e.key = up.scope) \
          SELECT w.key AS key, w.name AS name, up.height AS height FROM up \
          CROSS JOIN variable_span s ON s.owner = up.scope AND s.is_inner = 0 \
-         CROSS JOIN variable_row w ON w.key BETWEEN s.first AND s.first + s.more \
-         WHERE coalesce(w.scope, w.key - w.distance) = up.scope \
+         CROSS JOIN new_variable w ON w.key BETWEEN s.first AND s.first + s.more \
+         WHERE w.scope = up.scope \
          UNION ALL SELECT w.key, w.name, up.height FROM up \
          CROSS JOIN old_variable w ON w.instance = up.instance AND w.scope = up.scope)"
     };

@@ -421,6 +421,14 @@ impl<'a> Indexer<'a> {
             return Ok(());
         }
         self.view.release_snapshots(&self.partition);
+        // Not when the database is opened: a broker with a new disk knows the cluster's level only once it has entries.
+        let database = &self.partition.database;
+        if !database.packs_rows()
+            && !database.allows_rollback()
+            && self.view.feature_level() >= FeatureLevel::V4
+        {
+            database.start_packing()?;
+        }
         let (batch, written) = self.take_batch();
         self.partition.write(&batch, written)?;
         self.batch = batch.recycled();

@@ -10,7 +10,10 @@ use skep_protocol::FeatureLevel;
 use crate::database::{Database, open_reader};
 use crate::error::ViewError;
 use crate::files::{SALVAGING, StagedFile};
-use crate::limits::{BYTES_WAITING_MAX, PROGRESS_HANDLER_STEPS, ROWS_WAITING_MAX};
+use crate::limits::{
+    BLOCKS_CACHED_MAX, BYTES_WAITING_MAX, PROGRESS_HANDLER_STEPS, ROWS_WAITING_MAX,
+};
+use crate::packed::{self, store::reindex};
 use crate::retention::deletion;
 use crate::schema;
 use crate::schema::coverage::{Coverage, Gap};
@@ -18,8 +21,10 @@ use crate::term;
 
 /// Tables that are computed from others, so that their damage loses nothing.
 const DERIVED: &[&str] = &[
+    "block_by_element",
     "body_count",
     "job_assignment",
+    "packed_by_instance",
     "rollup",
     "rollup_deleted",
     "state_count",
@@ -31,13 +36,15 @@ const DERIVED: &[&str] = &[
 /// Makes the maintenance count all rows again, as after a schema migration, and gives each variable a span of its own.
 const RECOMPUTE: &str = "
     DELETE FROM state_count; DELETE FROM rollup; DELETE FROM term_page; DELETE FROM term_run; DELETE FROM variable_span;
+    DELETE FROM block_by_element; DELETE FROM packed_by_instance;
     UPDATE place SET bodies_position = NULL, assignments_position = NULL, rolled_up_from = 1 + max(
         coalesce((SELECT max(key) FROM process_instance), -1),
         coalesce((SELECT max(key) FROM element_instance), -1),
+        coalesce((SELECT max(id) FROM element_block), -1),
         coalesce((SELECT max(key) FROM incident), -1));
     UPDATE place SET counted_from = rolled_up_from;
-    INSERT INTO variable_span SELECT coalesce(scope, key - distance), 0, key, 0 FROM variable_row;
-    INSERT INTO variable_span SELECT key - distance, 1, key, 0 FROM variable_row WHERE scope IS NOT NULL;";
+    INSERT INTO variable_span SELECT scope, 0, key, 0 FROM new_variable;
+    INSERT INTO variable_span SELECT instance, 1, key, 0 FROM new_variable WHERE scope != instance;";
 
 /// The result of a salvage.
 pub(crate) struct Salvaged {
@@ -58,15 +65,17 @@ pub(crate) fn run(
     source.progress_handler(PROGRESS_HANDLER_STEPS, Some(move || wanted.strong_count() == 0));
     // SQLite then accepts a truncated file, and a schema that is readable only in part.
     source.pragma_update(None, "writable_schema", true)?;
-    if !schema::is_latest(schema::version(&source, &path.display().to_string())?)
-        || columns(&source, "process_instance")?.is_empty()
-    {
+    let version = schema::version(&source, &path.display().to_string())?;
+    if !schema::is_latest(version) || columns(&source, "process_instance")?.is_empty() {
         return Err(ViewError::Corrupt(
             "its schema is unreadable, or of an earlier release".to_owned(),
         ));
     }
     let file = StagedFile::create(path, SALVAGING)?;
     let target = Database::open_at(file.path(), level)?;
+    if version == schema::PACKED_VERSION {
+        target.start_packing()?;
+    }
     let mut lossy_tables = Vec::new();
     for (table, has_rowid) in target.transact(|it| tables(it))? {
         if !copy_table(&source, &target, &table, has_rowid)? {
@@ -82,6 +91,12 @@ pub(crate) fn run(
         let mut after = Some(0);
         while let Some(key) = after {
             after = target.transact(|it| index_variables(it, key))?;
+        }
+        for table in [&packed::ELEMENTS, &packed::JOBS] {
+            let mut after = Some(0);
+            while let Some(id) = after {
+                after = target.transact(|it| reindex(it, table, id, BLOCKS_CACHED_MAX))?;
+            }
         }
     }
     lossy_tables.retain(|table| !DERIVED.contains(&table.as_str()));
@@ -231,7 +246,7 @@ fn heap_bytes(value: &Value) -> usize {
 /// Adds the terms of some variables after this key, and returns the last one.
 fn index_variables(transaction: &Transaction<'_>, after: u64) -> rusqlite::Result<Option<u64>> {
     let mut next = transaction.prepare_cached(
-        "SELECT term(name, value), key FROM variable_row WHERE key > ? ORDER BY key LIMIT ?",
+        "SELECT term(name, value), key FROM new_variable WHERE key > ? ORDER BY key LIMIT ?",
     )?;
     let rows = next.query_map((after, ROWS_WAITING_MAX), |row| row.try_into())?;
     let rows = rows.collect::<rusqlite::Result<Vec<(Option<u32>, u64)>>>()?;

@@ -5,6 +5,9 @@
 //! command, whose effect a search must see, and otherwise in small batches, so that the log does not wait.
 
 pub(crate) mod bulk;
+mod counts;
+mod packed;
+mod variables;
 
 use rusqlite::Transaction;
 use skep_protocol::Key;
@@ -31,14 +34,6 @@ const OF_INSTANCES: &[(&str, &str)] = &[
     ("imported_key", "instance"),
     ("late_business_id", "key"),
 ];
-
-/// Variables are found by their spans, which are deleted last. Spans overlap, and a variable that counted twice towards the
-/// limit would make a partial deletion look complete.
-const VARIABLES: &str = "DELETE FROM variable_row WHERE key IN (SELECT DISTINCT v.key FROM doomed d
-  CROSS JOIN variable_span s ON s.owner = d.instance CROSS JOIN variable_row v ON v.key BETWEEN s.first AND s.first + s.more
-  WHERE d.instance BETWEEN ?1 AND ?2 AND v.key - v.distance = d.instance LIMIT ?3)";
-
-const SPANS: &str = "DELETE FROM variable_span WHERE owner IN (SELECT instance FROM doomed WHERE instance BETWEEN ? AND ?)";
 
 /// Rows that belong to no process instance and have the default retention: batch operations with their items, and job counts.
 /// `?1` is the cutoff in milliseconds, `?2` the maximum number of rows.
@@ -139,10 +134,10 @@ pub(crate) fn expire_audit_log(
 
 /// Removes about `rows_max` rows of doomed instances. Returns their number.
 pub(crate) fn sweep(transaction: &Transaction<'_>, rows_max: usize) -> rusqlite::Result<usize> {
-    let mut removed = match bulk::sweep(transaction, rows_max)? {
-        Some((removed, instances)) => removed + sweep_range(transaction, instances, rows_max)?,
-        None => 0,
-    };
+    let (mut removed, swept) = bulk::sweep(transaction, rows_max)?;
+    if let Some(instances) = swept {
+        removed += sweep_range(transaction, instances, rows_max)?;
+    }
     let mut next = transaction.prepare_cached(
         "SELECT min(instance), max(instance) FROM (SELECT instance FROM doomed ORDER BY instance LIMIT ?)",
     )?;
@@ -182,17 +177,26 @@ fn sweep_range(
             return Ok(removed);
         }
     }
-    let any = "SELECT 1 FROM variable_span WHERE owner BETWEEN ? AND ?";
-    if transaction.prepare_cached(any)?.exists([first, last])? {
-        let mut variables = transaction.prepare_cached(VARIABLES)?;
-        removed += variables.execute((first, last, rows_max - removed))?;
-        if removed >= rows_max {
-            return Ok(removed);
-        }
-        transaction.prepare_cached(SPANS)?.execute([first, last])?;
+    removed += sweep_indexed(transaction, (first, last), rows_max - removed)?;
+    if removed >= rows_max {
+        return Ok(removed);
     }
     let done = "DELETE FROM doomed WHERE instance BETWEEN ? AND ?";
     Ok(removed + transaction.prepare_cached(done)?.execute([first, last])?)
+}
+
+/// Removes the rows that SQLite has no index for: packed elements and jobs, and then variables. None is left if their
+/// number, which it returns, is below `rows_max`.
+fn sweep_indexed(
+    transaction: &Transaction<'_>,
+    instances: (Key, Key),
+    rows_max: usize,
+) -> rusqlite::Result<usize> {
+    let removed = packed::sweep(transaction, instances, rows_max)?;
+    if removed >= rows_max {
+        return Ok(removed);
+    }
+    Ok(removed + variables::sweep(transaction, instances, rows_max - removed)?)
 }
 
 /// Deletes everything that may have changed during a gap in the log, before it is seeded from the partition's state. Ended
@@ -211,7 +215,8 @@ pub(crate) fn doom_open(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
 
 /// Dooms the instances that have lost their own row, because retention would never find their other rows.
 pub(crate) fn doom_orphans(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
-    for (table, column) in OF_INSTANCES.iter().chain(&[("variable_row", "key - distance")]) {
+    let indexed = [("new_variable", "instance"), ("packed_by_instance", "instance")];
+    for (table, column) in OF_INSTANCES.iter().chain(&indexed) {
         transaction.execute_batch(&format!(
             "INSERT OR IGNORE INTO doomed SELECT {column} FROM {table}
              WHERE {column} != 0 AND {column} NOT IN (SELECT key FROM process_instance)"
@@ -242,6 +247,11 @@ mod tests {
         "old_term",
         "variable_row",
         "variable_span",
+        "variable_block",
+        "element_block",
+        "job_block",
+        "block_by_element",
+        "packed_by_instance",
         "term_run",
         "term_page",
         "state_count",

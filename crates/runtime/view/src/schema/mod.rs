@@ -21,6 +21,10 @@ const STEPS: &[&str] = &[
     include_str!("5.sql"),
 ];
 
+/// The version of a database that may have packed rows, which earlier releases would overlook. Its tables are an extension,
+/// so it has no migration, and a database gets it only at feature level 4.
+pub(crate) const PACKED_VERSION: i64 = 6;
+
 /// Additions without a version, each with a table or index that it creates. Earlier releases ignore them and
 /// keep writing, so a rollback stays possible; each has to cope with rows that were written without it.
 const EXTENSIONS: &[(&str, &str)] = &[
@@ -33,6 +37,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("instance_step", include_str!("steps.sql")),
     ("imported_key", include_str!("imports.sql")),
     ("late_business_id", include_str!("late_business_ids.sql")),
+    ("variable_block", include_str!("blocks.sql")),
 ];
 
 /// The version of a database; 0 for an empty one.
@@ -44,9 +49,8 @@ pub(crate) fn version(connection: &Connection, path: &str) -> Result<i64, ViewEr
     if found == rollback::USER_VERSION {
         found = rollback::schema(connection)?.unwrap_or(found);
     }
-    let known = i64::try_from(STEPS.len()).unwrap_or(i64::MAX);
-    if found > known {
-        return Err(ViewError::Newer { path: path.to_owned(), found, known });
+    if found > PACKED_VERSION {
+        return Err(ViewError::Newer { path: path.to_owned(), found, known: PACKED_VERSION });
     }
     Ok(found)
 }
@@ -79,5 +83,5 @@ pub(crate) fn migrate(
 
 /// Whether a database of this version needs no migration step.
 pub(crate) fn is_latest(version: i64) -> bool {
-    usize::try_from(version) == Ok(STEPS.len())
+    usize::try_from(version).is_ok_and(|it| it >= STEPS.len())
 }

@@ -3,7 +3,7 @@
 use std::ops::Deref;
 
 use compact_str::CompactString;
-use rusqlite::types::{ToSqlOutput, Value};
+use rusqlite::types::{ToSqlOutput, Value, ValueRef};
 use rusqlite::{CachedStatement, Connection, ToSql, Transaction};
 
 use crate::limits::ROWS_PER_STATEMENT;
@@ -32,6 +32,40 @@ impl ToSql for Id {
     }
 }
 
+/// The type of a column.
+pub(crate) trait Stored {
+    const IS_TEXT: bool;
+
+    fn value(&self) -> ValueRef<'_>;
+}
+
+macro_rules! stored {
+    ($is_text:literal, $it:ident => $value:expr, for $($type:ty),*) => {$(
+        impl Stored for $type {
+            const IS_TEXT: bool = $is_text;
+
+            #[inline]
+            fn value(&self) -> ValueRef<'_> {
+                let $it = self;
+                $value
+            }
+        }
+    )*};
+}
+
+stored!(false, it => ValueRef::Integer(i64::from(*it)), for bool, u8, i32, u32, i64);
+stored!(false, it => ValueRef::Integer(*it as i64), for u64, usize);
+stored!(false, it => ValueRef::Blob(it), for Vec<u8>);
+stored!(true, it => ValueRef::Text(it.as_bytes()), for String, Id);
+
+/// A mask with a bit for each flag, the first in the lowest.
+pub(crate) const fn mask(flags: &[bool]) -> u64 {
+    match flags {
+        [] => 0,
+        [first, rest @ ..] => *first as u64 | mask(rest) << 1,
+    }
+}
+
 /// A partial row. A column that is `None` keeps its stored value.
 pub(crate) trait Row: Default {
     /// Its table.
@@ -40,6 +74,11 @@ pub(crate) trait Row: Default {
     const COLUMNS: &'static [&'static str];
     /// The columns that no migration creates, each with its SQL type.
     const ADDED: &'static [(&'static str, &'static str)];
+    /// The [`mask`] of its text columns.
+    const TEXTS: u64;
+
+    /// The values of the columns after the key.
+    fn values(&self) -> impl AsRef<[ValueRef<'_>]>;
 
     /// Binds the columns after the key.
     fn bind(&self, parameters: &mut Parameters<'_>) -> rusqlite::Result<()>;
@@ -149,7 +188,7 @@ pub(crate) fn write<R>(
 /// such columns. The others depend on the event, and the fold sets them.
 ///
 /// `#[added = "TEXT"] column: Type` adds a column to existing databases without a schema version. Earlier releases ignore
-/// it, so it is null in the rows that they write.
+/// it, so it is null in the rows that they write. It goes to the end of the list, because blocks identify columns by position.
 macro_rules! row {
     (
         $name:ident in $table:literal, from $record:ident: $source:ty;
@@ -169,6 +208,11 @@ macro_rules! row {
             const TABLE: &'static str = $table;
             const COLUMNS: &'static [&'static str] = &[$(stringify!($column),)*];
             const ADDED: &'static [(&'static str, &'static str)] = &[$($((stringify!($column), $sql_type),)?)*];
+            const TEXTS: u64 = $crate::schema::row::mask(&[$(<$type as $crate::schema::row::Stored>::IS_TEXT,)*]);
+
+            fn values(&self) -> impl AsRef<[rusqlite::types::ValueRef<'_>]> {
+                [$(self.$column.as_ref().map_or(rusqlite::types::ValueRef::Null, $crate::schema::row::Stored::value),)*]
+            }
 
             fn bind(&self, parameters: &mut $crate::schema::row::Parameters<'_>) -> rusqlite::Result<()> {
                 $(parameters.bind(&self.$column)?;)*

@@ -10,13 +10,13 @@ use std::fmt::Write;
 
 use rusqlite::types::Value as Parameter;
 use rusqlite::{Connection, OptionalExtension, params_from_iter};
-use skep_search::{FieldKind, Order, Search};
+use skep_search::{Condition, FieldKind, Order, Search, Test};
 
 use self::caller::Caller;
 use self::filter::{Query, plain, selectivity};
 use self::result::Writer;
 use crate::entity::Entity;
-use crate::entity::column::Selectivity;
+use crate::entity::column::{Column, Selectivity};
 use crate::error::ViewError;
 use crate::limits::{RESPONSE_BYTES_MAX, ROWS_SCANNED_MAX};
 use crate::request::{FileQuery, Found, SearchQuery, ViewResponse};
@@ -137,6 +137,16 @@ fn rows(
     Ok(())
 }
 
+/// Whether all matches have the same text or key in a field. SQLite cannot skip such a sort term for a virtual table.
+fn is_constant(entity: &Entity, search: &Search, field: i32) -> bool {
+    let is_equality =
+        |it: &Condition| it.field == field && it.test() == Test::In && it.operands.len() == 1;
+    let is_plain = |it: &Column| {
+        matches!(it.kind, FieldKind::Text | FieldKind::Key) && !it.is_list && !it.is_ordered
+    };
+    entity.column(field).is_some_and(is_plain) && search.conditions.iter().any(is_equality)
+}
+
 /// The sort expression of a field. Enumerations sort by name, not by number.
 fn sorted(entity: &Entity, order: Order) -> Result<String, ViewError> {
     let column = entity.column(order.field).filter(|it| it.sorts).ok_or(ViewError::Unknown)?;
@@ -165,7 +175,12 @@ impl Query<'_> {
 
     fn order(&mut self, entity: &Entity, search: &Search, plus: &str) -> Result<(), ViewError> {
         self.sql.push_str(" ORDER BY ");
-        for (index, order) in search.order.iter().enumerate() {
+        let last = search.order.last();
+        let terms = search
+            .order
+            .iter()
+            .filter(|it| Some(*it) == last || !is_constant(entity, search, it.field));
+        for (index, order) in terms.enumerate() {
             let comma = if index == 0 { "" } else { ", " };
             let direction = if order.descending { " DESC" } else { "" };
             let _ = write!(self.sql, "{comma}{plus}{}{direction}", sorted(entity, *order)?);

@@ -68,6 +68,7 @@ fn database(random: &mut SmallRng) -> Database {
         row.element_id = Some(Id::new(&text(random)));
         row.kind = Some(random.random_range(1..25));
         row.state = Some(random.random_range(0..3));
+        row.ended = (row.state != Some(0)).then_some(9);
         let row = batch.incidents.entry(3_000 + key).or_default();
         (row.instance, row.definition) = (Some(random.random_range(10..40)), Some(few(random)));
         row.element = Some(random.random_range(2_010..2_040));
@@ -82,6 +83,7 @@ fn database(random: &mut SmallRng) -> Database {
         let row = batch.jobs.row(5_000 + key);
         (row.instance, row.definition) = (Some(random.random_range(10..40)), Some(few(random)));
         row.job_type = Some(Id::new(&text(random)));
+        row.ended = random.random_bool(0.5).then_some(9);
         row.retries = Some(random.random_range(0..3));
         row.error_message = random.random_bool(0.5).then(|| text(random));
         let row = batch.decision_instances.entry(format!("{key}-1")).or_default();
@@ -96,6 +98,9 @@ fn database(random: &mut SmallRng) -> Database {
         (row.message_name, row.correlation_key) = (Some(text(random)), Some(text(random)));
     }
     let database = Database::in_memory().expect("a database");
+    if random.random_bool(0.5) {
+        database.start_packing().expect("a new version");
+    }
     database.write(&batch, Watermark::default()).expect("written");
     if random.random_bool(0.5) {
         database.transact(|it| it.execute_batch(AS_SCHEMA_1)).expect("changed");
@@ -269,17 +274,17 @@ fn variables_lead_to_whose_they_are() {
         (
             &PROCESS_INSTANCES,
             "variables",
-            "SELECT v.*, p.key FROM process_instance p LEFT JOIN variable v ON v.instance = p.key",
+            "SELECT v.*, p.key FROM process_instance p LEFT JOIN all_variable v ON v.instance = p.key",
         ),
         (
             &USER_TASKS,
             "processInstanceVariables",
-            "SELECT v.*, u.key FROM user_task u LEFT JOIN variable v ON v.instance = u.instance",
+            "SELECT v.*, u.key FROM user_task u LEFT JOIN all_variable v ON v.instance = u.instance",
         ),
         (
             &USER_TASKS,
             "localVariables",
-            "SELECT v.*, u.key FROM user_task u LEFT JOIN variable v ON v.scope = u.element",
+            "SELECT v.*, u.key FROM user_task u LEFT JOIN all_variable v ON v.scope = u.element",
         ),
     ];
     let tests = [Test::In, Test::NotIn, Test::Exists, Test::Missing, Test::Above, Test::Like];
@@ -346,8 +351,7 @@ fn an_element_leads_to_its_instances_whether_it_is_rare_or_common() {
             };
             let search =
                 Search { conditions: vec![condition], count_max: 100, ..Search::default() };
-            let expected =
-                "SELECT count(DISTINCT instance) FROM element_instance WHERE element_id = ?";
+            let expected = "SELECT count(DISTINCT instance) FROM all_element WHERE element_id = ?";
             let (found, expected) = database
                 .read(|it| {
                     Ok((

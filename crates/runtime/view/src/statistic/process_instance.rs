@@ -18,7 +18,7 @@ pub const ELEMENTS: Statistic = Statistic {
     sql: concat!(
         "SELECT e.element_id, sum(e.state = 0 AND e.key NOT IN (SELECT place FROM trouble)), \
          sum(e.state = 2 AND e.kind IS NOT 19), sum(e.key IN (SELECT place FROM trouble)), \
-         sum(e.state = 1 AND e.kind IS NOT 19) FROM element_instance e \
+         sum(e.state = 1 AND e.kind IS NOT 19) FROM all_element e \
          WHERE e.instance IN (SELECT p.key $found) AND (e.kind IS NOT 19 OR ",
         has_own_incident!(),
         ") GROUP BY +e.element_id"
@@ -29,7 +29,7 @@ pub const ELEMENTS: Statistic = Statistic {
          (state = 1) * count AS completed, count FROM ( \
          SELECT * FROM state_count UNION ALL SELECT definition, element_id, state, -count FROM body_count) \
          WHERE element_id != '' AND ?1 IN (0, definition) AND $readable(definition) \
-         UNION ALL SELECT element_id, -(state = 0 AND kind IS NOT 19), 0, 1, 0, kind IS 19 FROM element_instance e \
+         UNION ALL SELECT element_id, -(state = 0 AND kind IS NOT 19), 0, 1, 0, kind IS 19 FROM all_element e \
          WHERE key IN (SELECT place FROM trouble) AND ?1 IN (0, definition) AND $readable(definition) \
          AND (kind IS NOT 19 OR ",
         has_own_incident!(),

@@ -47,7 +47,7 @@ impl Cleaner {
 
 /// Estimates from a sample. Retention deletes the oldest history, so most pages are either all live or all stale.
 fn is_half_stale(transaction: &Transaction<'_>, terms: &[Term]) -> rusqlite::Result<bool> {
-    let mut variable = transaction.prepare_cached("SELECT 1 FROM variable_row WHERE key = ?")?;
+    let mut variable = transaction.prepare_cached("SELECT 1 FROM new_variable WHERE key = ?")?;
     let sample = terms.iter().step_by(terms.len().div_ceil(TERM_SAMPLES).max(1));
     let (count, mut live) = (sample.len(), 0);
     for (_, key) in sample {
@@ -56,17 +56,17 @@ fn is_half_stale(transaction: &Transaction<'_>, terms: &[Term]) -> rusqlite::Res
     Ok(2 * live <= count)
 }
 
-/// The terms without those in gaps of `variable_row`. One lookup finds the end of a gap, and the search gallops over live
+/// The terms without those in gaps of `new_variable`. One lookup finds the end of a gap, and the search gallops over live
 /// variables, so some stale terms may stay for a later pass.
 fn live(transaction: &Transaction<'_>, mut terms: Vec<Term>) -> rusqlite::Result<Vec<Term>> {
     let mut keys: Vec<Key> = terms.iter().map(|(_, key)| *key).collect();
     keys.sort_unstable();
-    let mut next =
-        transaction.prepare_cached("SELECT min(key) FROM variable_row WHERE key >= ?")?;
+    let mut next = transaction
+        .prepare_cached("SELECT key FROM new_variable WHERE key >= ? ORDER BY key LIMIT 1")?;
     let (mut rest, mut stride) = (keys.as_slice(), 0);
     let mut gaps: Vec<Range<Key>> = Vec::new();
     while let Some(&key) = rest.first() {
-        let end = next.query_row([key], |row| row.get::<_, Option<Key>>(0))?.unwrap_or(Key::MAX);
+        let end = next.query_row([key], |row| row.get(0)).optional()?.unwrap_or(Key::MAX);
         let count = if end == key {
             stride = (2 * stride).max(1);
             stride

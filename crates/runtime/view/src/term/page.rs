@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use super::{TERM_BYTES, Term};
 use crate::limits::TERM_PAGE_BYTES;
+use crate::varint;
 
 /// Encodes the first terms as a page, and returns their number. All terms of a checksum share a page.
 pub(super) fn first(terms: &[Term]) -> (Vec<u8>, usize) {
@@ -24,46 +25,24 @@ pub(super) fn first(terms: &[Term]) -> (Vec<u8>, usize) {
 /// Encodes a page: its lowest key, then for each term the delta to the previous checksum and the delta to the lowest key.
 pub(super) fn write(terms: &[Term], bytes: &mut Vec<u8>) {
     let least = terms.iter().map(|(_, key)| *key).min().unwrap_or_default();
-    write_number(least, bytes);
+    varint::write(least, bytes);
     let mut before = 0;
     for (sum, key) in terms {
-        write_number(u64::from(sum - before), bytes);
-        write_number(key - least, bytes);
+        varint::write(u64::from(sum - before), bytes);
+        varint::write(key - least, bytes);
         before = *sum;
     }
 }
 
 /// Decodes a page.
 pub(super) fn read(mut page: &[u8]) -> impl Iterator<Item = Term> {
-    let least = read_number(&mut page).unwrap_or_default();
+    let least = varint::read(&mut page).unwrap_or_default();
     let mut sum: u32 = 0;
     std::iter::from_fn(move || {
-        let more = read_number(&mut page)?;
+        let more = varint::read(&mut page)?;
         sum = sum.wrapping_add(u32::try_from(more).ok()?);
-        Some((sum, least.wrapping_add(read_number(&mut page)?)))
+        Some((sum, least.wrapping_add(varint::read(&mut page)?)))
     })
-}
-
-/// An unsigned LEB128 varint.
-fn write_number(mut number: u64, bytes: &mut Vec<u8>) {
-    while number > 0x7f {
-        bytes.push((number & 0x7f) as u8 | 0x80);
-        number >>= 7;
-    }
-    bytes.push(number as u8);
-}
-
-fn read_number(bytes: &mut &[u8]) -> Option<u64> {
-    let mut number = 0;
-    for shift in (0..64).step_by(7) {
-        let (byte, rest) = bytes.split_first()?;
-        *bytes = rest;
-        number |= u64::from(byte & 0x7f) << shift;
-        if byte & 0x80 == 0 {
-            return Some(number);
-        }
-    }
-    None
 }
 
 /// The keys of a page that have one of these sorted checksums, as a JSON array; `None` if there are none.
@@ -82,20 +61,4 @@ pub(crate) fn keys(page: &[u8], mut sums: &[u32]) -> Option<String> {
         let _ = write!(json, "{}", key.cast_signed());
     }
     (!json.is_empty()).then(|| json + "]")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn numbers_come_back() {
-        for number in [0, 1, 0x7f, 0x80, 0x3fff, 0x4000, u64::from(u32::MAX), u64::MAX] {
-            let mut bytes = Vec::new();
-            write_number(number, &mut bytes);
-            let mut rest = bytes.as_slice();
-            assert_eq!((read_number(&mut rest), rest), (Some(number), [].as_slice()));
-        }
-        assert_eq!(read_number(&mut [0x80].as_slice()), None);
-    }
 }

@@ -3,6 +3,7 @@
 mod agents;
 mod audit_entries;
 pub(crate) mod fold;
+mod packing;
 pub(crate) mod steps;
 pub(crate) mod store;
 mod task_snapshot;

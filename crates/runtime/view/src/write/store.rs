@@ -5,30 +5,41 @@ use std::collections::BTreeMap;
 use rusqlite::{ToSql, Transaction};
 use skep_protocol::Key;
 
-use super::{agents, audit_entries, steps, task_snapshot, tenants};
+use super::{agents, audit_entries, packing, steps, task_snapshot, tenants};
 use crate::aggregate::{bodies, job_assignments, rollups, states};
-use crate::batch::row_map::RowMap;
 use crate::batch::{Batch, Watermark};
 use crate::entity::state::{SubscriptionKind, SubscriptionState};
 use crate::retention::{deleted_definitions, deletion, purge};
 use crate::schema::rollback;
 use crate::schema::row::{self, Row};
 
+/// Which releases have to be able to use the database.
+#[derive(Clone, Copy)]
+pub(crate) struct Format {
+    /// See [`rollback`].
+    pub(crate) allows_rollback: bool,
+    /// See [`crate::packed`].
+    pub(crate) packs_rows: bool,
+}
+
 /// Writes a batch, its derived tables and its log position. Returns the number of rows that its deletions swept.
 pub(crate) fn write(
     transaction: &Transaction<'_>,
     batch: &Batch,
     written: Watermark,
-    allows_rollback: bool,
+    Format { allows_rollback, packs_rows }: Format,
 ) -> rusqlite::Result<usize> {
     let Watermark { next_entry, position, is_seeding } = written;
     if batch.is_purge {
         purge::clear(transaction)?;
     }
+    if packs_rows {
+        packing::unpack_changed(transaction, batch)?;
+    }
     states::write(transaction, batch, is_seeding)?;
     rollups::apply(transaction, batch, is_seeding)?;
     let bodies = bodies::subtract(transaction, batch)?;
-    write_rows(transaction, batch, position)?;
+    write_rows(transaction, batch, position, packs_rows)?;
     bodies.add(transaction, position)?;
     job_assignments::write(transaction, &batch.job_tasks, position)?;
     if allows_rollback {
@@ -43,12 +54,18 @@ pub(crate) fn write(
     batch.deleted.iter().map(|it| deletion::sweep_one(transaction, *it)).sum()
 }
 
-fn write_rows(transaction: &Transaction<'_>, batch: &Batch, position: u64) -> rusqlite::Result<()> {
+fn write_rows(
+    transaction: &Transaction<'_>,
+    batch: &Batch,
+    position: u64,
+    packs_rows: bool,
+) -> rusqlite::Result<()> {
     rows(transaction, &batch.process_definitions)?;
     write_process_instances(transaction, batch)?;
-    mapped_rows(transaction, &batch.element_instances)?;
+    let (elements, jobs) = packing::pack(transaction, batch, packs_rows)?;
+    upsert(transaction, elements.into_iter(), false)?;
     rows(transaction, &batch.incidents)?;
-    mapped_rows(transaction, &batch.jobs)?;
+    upsert(transaction, jobs.into_iter(), false)?;
     rows(transaction, &batch.user_tasks)?;
     rows(transaction, &batch.decision_requirements)?;
     rows(transaction, &batch.decision_definitions)?;
@@ -69,7 +86,7 @@ fn write_rows(transaction: &Transaction<'_>, batch: &Batch, position: u64) -> ru
     write_elements(transaction, batch)?;
     task_snapshot::write(transaction, &batch.ended_tasks, &batch.variables)?;
     steps::store::write(transaction, batch, position)?;
-    batch.variables.write(transaction)?;
+    batch.variables.write(transaction, packs_rows)?;
     write_troubles(transaction, batch)?;
     for evaluation in &batch.deleted_evaluations {
         deletion::delete_evaluation(transaction, *evaluation)?;
@@ -125,7 +142,7 @@ fn write_troubles(transaction: &Transaction<'_>, batch: &Batch) -> rusqlite::Res
     let mut insert = transaction.prepare_cached(
         "WITH RECURSIVE up (place) AS (
            SELECT ?2 UNION SELECT coalesce(
-             (SELECT scope FROM element_instance WHERE key = up.place),
+             (SELECT scope FROM all_element WHERE key = up.place),
              (SELECT parent_element FROM process_instance WHERE key = up.place), 0) AS above FROM up WHERE above != 0)
          INSERT OR IGNORE INTO trouble SELECT place, ?1 FROM up",
     )?;
@@ -146,11 +163,6 @@ fn rows<K: ToSql, R: Row>(
     rows: &BTreeMap<K, R>,
 ) -> rusqlite::Result<()> {
     upsert(transaction, rows.iter(), false)
-}
-
-fn mapped_rows<R: Row>(transaction: &Transaction<'_>, rows: &RowMap<R>) -> rusqlite::Result<()> {
-    let rows: Vec<_> = rows.range(0..).collect();
-    upsert(transaction, rows.into_iter(), false)
 }
 
 fn upsert<'a, K: ToSql + 'a, R: Row + 'a>(

@@ -36,8 +36,8 @@ type Seen<'a> = BTreeMap<String, Vec<Variable<'a>>>;
 type Written<'a> = BTreeMap<Key, BTreeMap<&'a str, Vec<(usize, Key, &'a str)>>>;
 
 const OF_SCOPE: &str = "SELECT w.name, w.key FROM variable_span s
-    CROSS JOIN variable_row w ON w.key BETWEEN s.first AND s.first + s.more
-    WHERE s.owner = ?1 AND s.is_inner = 0 AND coalesce(w.scope, w.key - w.distance) = ?1
+    CROSS JOIN new_variable w ON w.key BETWEEN s.first AND s.first + s.more
+    WHERE s.owner = ?1 AND s.is_inner = 0 AND w.scope = ?1
     UNION ALL SELECT name, key FROM old_variable WHERE instance = ?2 AND scope = ?1";
 
 /// Writes the snapshots of a batch. Its element instances must be written, and its variables not yet.
@@ -77,8 +77,7 @@ fn seen_by<'a>(
     written: &Written<'a>,
 ) -> rusqlite::Result<Seen<'a>> {
     let mut stored = connection.prepare_cached(OF_SCOPE)?;
-    let mut parent =
-        connection.prepare_cached("SELECT scope FROM element_instance WHERE key = ?")?;
+    let mut parent = connection.prepare_cached("SELECT scope FROM all_element WHERE key = ?")?;
     let (mut seen, mut next) = (Seen::new(), Some(task.element));
     while let Some(scope) = next {
         let rows = stored.query_map((scope, task.instance), |row| {
@@ -144,7 +143,8 @@ fn value_id(
     let value = match variable.value {
         Value::Written(_, value) | Value::Submitted(value) => value,
         Value::Stored => {
-            let mut read = connection.prepare_cached("SELECT value FROM variable WHERE key = ?")?;
+            let mut read =
+                connection.prepare_cached("SELECT value FROM all_variable WHERE key = ?")?;
             stored = read.query_row([variable.key], |row| row.get(0))?;
             &stored
         }

@@ -27,7 +27,7 @@ const OF_ITEMS: &str = concat!(
     tenant_of!("d.key"),
     " FROM process_definition d WHERE d.key = coalesce(
         (SELECT definition FROM process_instance WHERE key = item), (SELECT definition FROM incident WHERE key = item),
-        (SELECT definition FROM job WHERE key = item))), (SELECT ",
+        (SELECT definition FROM all_job WHERE key = item))), (SELECT ",
     tenant_of!("i.decision"),
     " FROM decision_instance i WHERE i.evaluation = item), '')
     WHERE operation = ? AND tenant IS NULL"

@@ -15,7 +15,8 @@ fn keys() -> Vec<u64> {
 async fn only_copy(folder: &Path) -> (Work, u64) {
     let log = Log::new();
     let work = Work::on(DatabaseLocation::Folder(folder.to_owned()), &log).await;
-    log.commit(0, keys().into_iter().flat_map(|key| begun(key, 0)).collect());
+    let started = keys().into_iter().flat_map(|key| [begun(key, 0), task_completed(key)].concat());
+    log.commit(0, started.collect());
     let position = log.commit(1, keys().into_iter().flat_map(completed).collect());
     assert_eq!(work.keys("process-instances", position).await, keys());
     log.purge(1, Vec::new());
@@ -40,7 +41,7 @@ async fn damaged(
         let sql = "SELECT rootpage FROM sqlite_schema WHERE name = ?";
         let root: usize = connection.query_row(sql, [table], |it| it.get(0)).unwrap();
         let header = &original[(root - 1) * page_bytes..];
-        assert_eq!(header[0], 5, "an interior page");
+        assert!(matches!(header[0], 2 | 5), "an interior page");
         u32::from_be_bytes(header[8..12].try_into().unwrap()) as usize * page_bytes - 100
     };
     damage(&mut bytes, &last_leaf);
@@ -84,6 +85,24 @@ async fn a_damaged_page_costs_only_its_rows_and_searches_say_so() {
     assert_eq!(found, keys()[..found.len()]);
     assert!(work.ask("process-instances", position).await.is_incomplete);
     assert!(folder.path().join("damaged-1-partition-1.sqlite").exists());
+    work.end().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_index_of_packed_rows_is_rebuilt_without_a_loss() {
+    let folder = tempfile::tempdir().unwrap();
+    let (work, ..) =
+        damaged(folder.path(), |bytes, last_leaf| bytes[last_leaf("packed_by_instance")] ^= 1)
+            .await;
+    // The next write reads that page.
+    let position = work.log.commit(2, [begun(50_000, 0), task_completed(50_000)].concat());
+    let all = [keys(), vec![50_000]].concat();
+    assert_eq!(work.keys("process-instances", position).await, all);
+    assert!(folder.path().join("partition-1.sqlite.damaged").exists());
+    assert_only(&work, &all).await;
+    assert!(!work.ask("jobs", position).await.is_incomplete);
+    work.log.commit(31 * DAY_MS, begun(60_000, 0));
+    assert_only(&work, &[50_000, 60_000]).await;
     work.end().await;
 }
 

@@ -131,6 +131,15 @@ fn completed(key: Key) -> Vec<(Key, Payload)> {
     vec![process(key, 0, ProcessInstanceIntent::ElementCompleted)]
 }
 
+/// The task and the job of [`begun`] end.
+fn task_completed(key: Key) -> Vec<(Key, Payload)> {
+    let task = element(key, 0, ElementType::ServiceTask);
+    vec![
+        (key + 3, Payload::Job(JobIntent::Completed, JobRecord::default())),
+        (key + 1, Payload::ProcessInstance(ProcessInstanceIntent::ElementCompleted, task)),
+    ]
+}
+
 const ENTITIES: [&str; 4] = ["element-instances", "variables", "jobs", "incidents"];
 
 /// Nothing is left of instances but of these.

@@ -1,4 +1,4 @@
-//! At feature level 1 a database stays usable by the releases of schema 2.
+//! A database stays usable by the earlier releases that support the feature level.
 
 use std::sync::atomic::AtomicU8;
 
@@ -66,4 +66,26 @@ async fn a_new_database_follows_a_level_that_is_learned_after_its_creation() {
     assert_eq!(work.keys("process-instances", position).await, [100]);
     work.end().await;
     assert!(is_usable_at_level_1(folder.path()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn rows_are_packed_only_from_level_4() {
+    // A broker with a new disk acts at the latest level until it learns the cluster's.
+    let (log, folder, level) = (Log::new(), tempfile::tempdir().unwrap(), Arc::new(4.into()));
+    let mut instances = Vec::new();
+    for (cluster_level, expected) in [(3, (5, 0)), (4, (6, 3))] {
+        let work = Work::begin(at_level(folder.path(), &level), &log).await;
+        level.store(cluster_level, Ordering::Relaxed);
+        let key = 100 * u64::from(cluster_level);
+        instances.push(key);
+        let position = log.commit(1, [begun(key, 0), task_completed(key)].concat());
+        assert_eq!(work.keys("process-instances", position).await, instances);
+        assert_only(&work, &instances).await;
+        work.end().await;
+        let database =
+            rusqlite::Connection::open(folder.path().join("partition-1.sqlite")).unwrap();
+        let sql = "SELECT user_version, (SELECT count(*) FROM (SELECT 1 FROM variable_block
+            UNION ALL SELECT 1 FROM element_block UNION ALL SELECT 1 FROM job_block)) FROM pragma_user_version";
+        assert_eq!(database.query_row(sql, [], |row| row.try_into()), Ok(expected));
+    }
 }

@@ -12,7 +12,7 @@ use skep_view::{DatabaseLocation, Restricted, StatisticQuery, database_name, sta
 use super::*;
 
 /// The newest schema.
-const NEWEST: u32 = 5;
+const NEWEST: u32 = 6;
 
 /// Packed, as text.
 fn packed(schema: u32) -> PathBuf {
@@ -68,6 +68,11 @@ async fn a_database_of_schema_4_is_opened_and_goes_on() {
 #[tokio::test(start_paused = true)]
 async fn a_database_of_schema_5_is_opened_and_goes_on() {
     is_opened_and_goes_on(5).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_database_of_schema_6_is_opened_and_goes_on() {
+    is_opened_and_goes_on(6).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -173,7 +178,11 @@ async fn assert_default_tenant(work: &Work) {
 
 async fn is_opened_and_goes_on(schema: u32) {
     let log = Log::new();
-    let position = commit(&log);
+    let mut position = commit(&log);
+    if schema >= 6 {
+        // Its element and its job are packed.
+        position = log.commit(2, task_completed(100));
+    }
     let folder = tempfile::tempdir().unwrap();
     let database = folder.path().join(database_name(1));
     if schema == NEWEST && std::env::var_os("UPDATE_SCHEMA").is_some() {

@@ -1,4 +1,4 @@
-//! The SQLite VFS shim that writes and verifies page checksums. The only unsafe code of this crate.
+//! The SQLite VFS shim that writes and verifies page checksums.
 //!
 //! It also coalesces writes, but only where a later call must follow that flushes them and can report a failure:
 //!

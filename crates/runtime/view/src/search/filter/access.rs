@@ -77,7 +77,7 @@ impl Query<'_> {
     pub(super) fn visible_to_task(&mut self) -> Option<String> {
         self.caller?;
         let permitted = self.permitted(READ_INSTANCE, "definition");
-        Some(format!("coalesce((SELECT {permitted} FROM element_instance WHERE key = v.scope), 1)"))
+        Some(format!("coalesce((SELECT {permitted} FROM all_element WHERE key = v.scope), 1)"))
     }
 
     fn is_among(&mut self, keys: &[Key], key: &str) -> String {

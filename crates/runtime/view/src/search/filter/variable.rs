@@ -51,32 +51,28 @@ impl Query<'_> {
             && test == Test::In
             && let Some(found) = self.with_terms(&condition.variable, condition)?
         {
-            let (of, of_old) = if is_local {
-                ("coalesce(v.scope, v.key - v.distance)", "v.scope")
-            } else {
-                ("v.key - v.distance", "v.instance")
-            };
+            let of = if is_local { "v.scope" } else { "v.instance" };
             // Most databases have no variables of schema 1, and then do not read the terms twice.
             return Ok(format!(
-                "{owner} IN (SELECT {of} FROM variable_row v WHERE v.key IN ({found}) AND {matches} \
-                 UNION ALL SELECT {of_old} FROM (SELECT 1 FROM old_variable LIMIT 1) CROSS JOIN old_variable v \
+                "{owner} IN (SELECT {of} FROM new_variable v WHERE v.key IN ({found}) AND {matches} \
+                 UNION ALL SELECT {of} FROM (SELECT 1 FROM old_variable LIMIT 1) CROSS JOIN old_variable v \
                  WHERE v.key IN ({found}) AND {matches})"
             ));
         }
         let (owns, owned) = if is_local {
             (
-                format!("span.is_inner = 0 AND coalesce(v.scope, v.key - v.distance) = {owner}"),
+                format!("span.is_inner = 0 AND v.scope = {owner}"),
                 format!(
-                    "(SELECT instance FROM element_instance WHERE key = {owner}) AND v.scope = {owner}"
+                    "(SELECT instance FROM all_element WHERE key = {owner}) AND v.scope = {owner}"
                 ),
             )
         } else {
-            (format!("v.key - v.distance = {owner}"), owner.to_owned())
+            (format!("v.instance = {owner}"), owner.to_owned())
         };
         // A negated condition also matches rows that lack the variable.
         let not = if test.is_negated() { "NOT " } else { "" };
         Ok(format!(
-            "{not}EXISTS (SELECT 1 FROM variable_span span CROSS JOIN variable_row v ON v.key BETWEEN span.first \
+            "{not}EXISTS (SELECT 1 FROM variable_span span CROSS JOIN new_variable v ON v.key BETWEEN span.first \
              AND span.first + span.more WHERE span.owner = {owner} AND {owns} AND {matches} \
              UNION ALL SELECT 1 FROM old_variable v WHERE v.instance = {owned} AND {matches})"
         ))

@@ -28,7 +28,7 @@ struct TestView {
 
 impl TestView {
     fn new() -> Self {
-        let database = crate::database::Database::in_memory().unwrap();
+        let database = crate::database::Database::packing();
         Self { partition: Partition::new(1, database).unwrap(), position: 0 }
     }
 

@@ -13,8 +13,8 @@ use crate::entity::state::StepKind;
 const IS_CURRENT: &str = "SELECT coalesce(position > (SELECT since FROM recorded_definition WHERE definition = c.definition), 0)
     FROM instance_step c WHERE instance = ? AND kind = 0 ORDER BY position DESC LIMIT 1";
 
-const VARIABLES: &str = "SELECT w.key, coalesce(w.scope, ?1), w.name, w.value FROM variable_span s
-    CROSS JOIN variable_row w ON w.key BETWEEN s.first AND s.first + s.more WHERE s.owner = ?1 AND w.key - w.distance = ?1
+const VARIABLES: &str = "SELECT w.key, w.scope, w.name, w.value FROM variable_span s
+    CROSS JOIN new_variable w ON w.key BETWEEN s.first AND s.first + s.more WHERE s.owner = ?1 AND w.instance = ?1
     UNION ALL SELECT key, scope, name, value FROM old_variable WHERE instance = ?1";
 
 /// Writes the steps of a batch that ends at `position`. Its element instances must be written, and its variables not yet.
@@ -91,7 +91,7 @@ fn active_elements(
         }
     }
     let mut all = connection.prepare_cached(
-        "SELECT key, element_id, kind, scope, ended IS NULL FROM element_instance WHERE instance = ? ORDER BY key",
+        "SELECT key, element_id, kind, scope, ended IS NULL FROM all_element WHERE instance = ? ORDER BY key",
     )?;
     let (mut rows, mut active) = (all.query([instance])?, Vec::new());
     while let Some(row) = rows.next()? {

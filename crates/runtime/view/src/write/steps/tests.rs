@@ -25,8 +25,7 @@ struct Log {
 
 impl Log {
     fn new(setting: Option<&str>, model: &str) -> Self {
-        let mut log =
-            Self { database: Database::in_memory().unwrap(), recorder: None, position: 0 };
+        let mut log = Self { database: Database::packing(), recorder: None, position: 0 };
         log.restart(setting);
         let (bpmn_process_id, resource) = ("order".to_owned(), model.to_owned().into());
         let value = ProcessRecord { bpmn_process_id, resource, ..ProcessRecord::default() };

@@ -1,6 +1,9 @@
+use std::collections::BTreeMap;
+
 use rand::rngs::SmallRng;
 use rand::{Rng, SeedableRng};
 use rusqlite::types::Value;
+use skep_protocol::ElementType;
 
 use super::*;
 use crate::batch::variables::Identity;
