@@ -81,9 +81,9 @@ macro_rules! keywords {
             $task,
             "fullText",
             concat!(
-                " OR EXISTS (SELECT 1 FROM variable_span s CROSS JOIN new_variable w ON w.key BETWEEN s.first AND \
-                 s.first + s.more WHERE s.owner IN (", $task, ".instance, ", $task, ".element) AND s.is_inner = 0 \
-                 AND w.scope = s.owner AND has_keyword_in_json($, w.value) \
+                " OR EXISTS (SELECT 1 FROM variable_span s WHERE s.owner IN (", $task, ".instance, ", $task, ".element) \
+                 AND s.is_inner = 0 AND EXISTS (SELECT 1 FROM new_variable w WHERE w.key BETWEEN s.first AND s.first + s.more \
+                 AND w.scope = s.owner AND has_keyword_in_json($, w.value)) \
                  UNION ALL SELECT 1 FROM old_variable w WHERE w.instance = ", $task, ".instance \
                  AND w.scope IN (w.instance, ", $task, ".element) AND has_keyword_in_json($, w.value))"
             )

@@ -41,8 +41,7 @@ const TENANT: &str = tenant_of!("(SELECT definition FROM process_instance WHERE 
 /// Clients of Camunda 8.11 require the field. Skep redacts no variable.
 const METADATA: Column = text("metadata", "NULL").only_shown().json(r#"{"protectionModes":[]}"#);
 
-/// The variables in the scopes around the user task `$`, each with its distance from the task. It joins the tables, because
-/// SQLite would materialize the SQL views over them.
+/// The variables in the scopes around the user task `$`, each with its distance from the task.
 macro_rules! seen_by_task {
     () => {
         "(WITH RECURSIVE up (scope, instance, height) AS (SELECT element, instance, 0 FROM user_task WHERE key = $ \

@@ -382,6 +382,11 @@ fn conditions(database: &Database, entity: &Entity) -> Vec<Vec<Condition>> {
             }]);
         }
     }
+    // SQLite plans a statement with hundreds of subqueries differently.
+    if let Some(probe) = all.iter().rfind(|it| it.iter().any(|it| it.test() == Test::NotIn)) {
+        let (test, operands) = (Test::Above.into(), vec!["990".into()]);
+        all.push(vec![Condition { test, operands, ..probe[0].clone() }; 100]);
+    }
     all
 }
 

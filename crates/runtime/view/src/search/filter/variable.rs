@@ -59,21 +59,19 @@ impl Query<'_> {
                  WHERE v.key IN ({found}) AND {matches})"
             ));
         }
-        let (owns, owned) = if is_local {
-            (
-                format!("span.is_inner = 0 AND v.scope = {owner}"),
-                format!(
-                    "(SELECT instance FROM all_element WHERE key = {owner}) AND v.scope = {owner}"
-                ),
-            )
+        let (span, owns, owned) = if is_local {
+            let instance = format!("(SELECT instance FROM all_element WHERE key = {owner})");
+            ("span.is_inner = 0", "v.scope", format!("{instance} AND v.scope = {owner}"))
         } else {
-            (format!("v.instance = {owner}"), owner.to_owned())
+            ("1", "v.instance", owner.to_owned())
         };
         // A negated condition also matches rows that lack the variable.
         let not = if test.is_negated() { "NOT " } else { "" };
+        // No join: in a statement with hundreds of subqueries, SQLite would materialize the view for it.
         Ok(format!(
-            "{not}EXISTS (SELECT 1 FROM variable_span span CROSS JOIN new_variable v ON v.key BETWEEN span.first \
-             AND span.first + span.more WHERE span.owner = {owner} AND {owns} AND {matches} \
+            "{not}EXISTS (SELECT 1 FROM variable_span span WHERE span.owner = {owner} AND {span} AND EXISTS ( \
+             SELECT 1 FROM new_variable v WHERE v.key BETWEEN span.first AND span.first + span.more \
+             AND {owns} = {owner} AND {matches}) \
              UNION ALL SELECT 1 FROM old_variable v WHERE v.instance = {owned} AND {matches})"
         ))
     }
