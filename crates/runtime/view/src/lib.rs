@@ -7,7 +7,7 @@
 //!
 //! | layer | contents |
 //! |---|---|
-//! | [`limits`], `varint`, `error` | constants, the encoding of numbers, and the error type |
+//! | [`limits`], `radix`, `varint`, `error` | constants, sorting, the encoding of numbers, and the error type |
 //! | `files`, `schema`, `term`, `blocking` | page checksums and snapshots; tables and migrations; the index of variables; threads |
 //! | [`entity`] | one file for each entity: its row, its search fields and its result |
 //! | [`statistic`], [`analytics`], `packed` | the declarations and results of aggregating queries; blocks of rows, and their virtual tables |
@@ -41,6 +41,7 @@ mod indexer;
 pub mod limits;
 mod packed;
 mod partition;
+mod radix;
 mod recovery;
 mod request;
 mod retention;

@@ -122,12 +122,16 @@ impl Delta {
         }
         let id = if kind == PROCESS { Some(PROCESS_ID) } else { element };
         let Some(id) = id.filter(|_| !WRAPPERS.contains(&kind)) else { return };
-        if let Some(started) = started {
+        // Most rows end in the minute of their start, and then need one lookup.
+        let minute = |ms| floor(ms, MINUTE_MS);
+        let starts_with_end = started.is_some() && started.map(minute) == fact.ended.map(minute);
+        if let Some(started) = started.filter(|_| !starts_with_end) {
             self.change(started, definition, id, |it| it.counts.started += sign);
         }
         let Some(ended) = fact.ended else { return };
         let is_completed = fact.state == Some(COMPLETED);
         self.change(ended, definition, id, |Metrics { counts, durations }| {
+            counts.started += if starts_with_end { sign } else { 0 };
             *(if is_completed { &mut counts.completed } else { &mut counts.canceled }) += sign;
             // A task that a timer interrupts has still waited. The duration of a canceled process is meaningless.
             if let Some(started) = started.filter(|_| is_completed || kind != PROCESS) {

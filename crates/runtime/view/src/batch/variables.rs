@@ -14,7 +14,7 @@ use crate::packed::VARIABLES;
 use crate::packed::index::Entries;
 use crate::packed::store::{Appender, Extent, candidates, remove_keys};
 use crate::schema::row;
-use crate::term;
+use crate::{radix, term};
 
 /// The variables of a batch, in the order of the log. They are most of its rows, so their texts share one allocation.
 #[derive(Debug, Default)]
@@ -192,7 +192,7 @@ impl Variables {
         blocks.finish()?;
         self.write_plain(transaction, &plain, extent.plain)?;
         spans.write(transaction)?;
-        term::add(transaction, &terms)
+        term::add(transaction, terms)
     }
 
     /// `last` is the highest key in the table.
@@ -238,7 +238,7 @@ struct Spans {
 }
 
 /// A row of `variable_span`.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy)]
 struct Span {
     owner: Key,
     is_inner: bool,
@@ -265,7 +265,7 @@ impl Spans {
     fn write(mut self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
         self.done.extend(self.last.into_iter().flatten());
         // Sorted rows share pages.
-        self.done.sort_unstable();
+        radix::sort_by_key(&mut self.done, |span| span.owner);
         // `OR REPLACE` aborts for a NULL in the key, so SQLite would copy the changed pages to a statement journal.
         let sql = "INSERT OR FAIL INTO variable_span VALUES $rows ON CONFLICT DO UPDATE SET more = excluded.more";
         row::write(transaction, sql, 4, self.done.iter(), |parameters, span| {

@@ -1,6 +1,6 @@
 //! The encoding of a block: rows in key order, each as its difference from the one before.
 //!
-//! All numbers are varints. A mask has one bit for each column, the first column in the lowest bit.
+//! All numbers are varints, which may be padded. A mask has one bit for each column, the first column in the lowest bit.
 //!
 //! | part | contents |
 //! |---|---|
@@ -45,8 +45,8 @@ pub(crate) struct Encoder {
     present: u64,
     /// The last value of each column: an integer, or the [`span`] of a text.
     last: Vec<i64>,
-    /// The spans of the dictionary's texts.
-    dictionary: Vec<i64>,
+    /// The span and the [`tail`] of each text.
+    dictionary: Vec<(i64, u64)>,
     /// Indexes into `dictionary` by hash. They are verified, so they need no reset.
     slots: [u16; SLOTS],
 }
@@ -77,54 +77,62 @@ impl Encoder {
     }
 
     /// Appends a row whose key is above the last one, and whose values have the types of the layout.
+    #[inline(always)]
     pub(crate) fn push(&mut self, key: i64, values: &[ValueRef<'_>]) {
-        let (mut present, mut changed, mut bit) = (0, 0, 1);
-        for (value, last) in values.iter().zip(&self.last) {
-            let is_text = self.layout.texts & bit != 0;
-            let is_same = match *value {
-                ValueRef::Null => None,
-                ValueRef::Integer(number) if !is_text => Some(number == *last),
-                ValueRef::Text(text) if is_text => Some(*text == self.bytes[range(*last)]),
-                _ => unreachable!("a value has the type of its column"),
-            };
-            if let Some(is_same) = is_same {
-                present |= bit;
-                changed |= if is_same { 0 } else { bit };
-            }
-            bit <<= 1;
-        }
+        let is_present = values.iter().rev().map(|it| !matches!(it, ValueRef::Null));
+        let present = is_present.fold(0, |mask, bit| mask << 1 | u64::from(bit));
         varint::write(key.wrapping_sub(self.key).cast_unsigned(), &mut self.bytes);
-        varint::write(changed << 1 | u64::from(present != self.present), &mut self.bytes);
+        // The mask is known only at the end, so it is padded to the length of the largest one.
+        let mask = self.bytes.len()..self.bytes.len() + values.len() / 7 + 1;
+        self.bytes.resize(mask.end, 0);
+        let mut changed = u64::from(present != self.present);
         if present != self.present {
             varint::write(present, &mut self.bytes);
         }
         (self.key, self.present) = (key, present);
-        for column in columns(changed) {
-            self.last[column] = match values[column] {
+        for (column, value) in values.iter().enumerate() {
+            let last = self.last[column];
+            self.last[column] = match *value {
+                ValueRef::Null => continue,
+                ValueRef::Integer(number) if number == last => continue,
                 ValueRef::Integer(number) => {
-                    let delta = number.wrapping_sub(self.last[column]);
-                    varint::write((delta << 1 ^ delta >> 63).cast_unsigned(), &mut self.bytes);
+                    varint::write(varint::zigzag(number.wrapping_sub(last)), &mut self.bytes);
                     number
                 }
-                ValueRef::Text(text) if self.layout.shared >> column & 1 == 1 => self.shared(text),
-                ValueRef::Text(text) => self.literal(text),
-                _ => unreachable!("only integers and texts are marked as changed"),
+                ValueRef::Text(text) if self.layout.shared >> column & 1 == 0 => self.literal(text),
+                ValueRef::Text(text) => match self.shared(text, last) {
+                    Some(span) => span,
+                    None => continue,
+                },
+                ValueRef::Real(_) | ValueRef::Blob(_) => {
+                    unreachable!("no packed table has this type")
+                }
             };
+            changed |= 2 << column;
         }
+        varint::write_padded(changed, &mut self.bytes[mask]);
     }
 
-    fn shared(&mut self, text: &[u8]) -> i64 {
-        let slot = &mut self.slots[hash(text)];
-        if let Some(known) = self.dictionary.get(usize::from(*slot))
-            && self.bytes[range(*known)] == *text
+    /// Writes a text of a column that uses the dictionary, and returns its span; `None` if that is `last`.
+    #[inline]
+    fn shared(&mut self, text: &[u8], last: i64) -> Option<i64> {
+        let tail = tail(text);
+        let hash = (tail ^ text.len() as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let slot = &mut self.slots[(hash >> (u64::BITS - SLOTS.ilog2())) as usize];
+        if let Some(&(known, known_tail)) = self.dictionary.get(usize::from(*slot))
+            && (known_tail, range(known).len()) == (tail, text.len())
+            && (text.len() <= size_of_val(&tail) || self.bytes[range(known)] == *text)
         {
+            if known == last {
+                return None;
+            }
             varint::write(u64::from(*slot) << 1 | 1, &mut self.bytes);
-            return *known;
+            return Some(known);
         }
         *slot = u16::try_from(self.dictionary.len()).unwrap_or_default();
         let literal = self.literal(text);
-        self.dictionary.push(literal);
-        literal
+        self.dictionary.push((literal, tail));
+        Some(literal)
     }
 
     #[inline]
@@ -136,13 +144,14 @@ impl Encoder {
     }
 }
 
-/// The slot of a text, from its length and its last bytes: names and ids mostly differ at the end.
-fn hash(text: &[u8]) -> usize {
-    let end = match text.last_chunk() {
-        Some(end) => u64::from_le_bytes(*end),
-        None => text.iter().fold(0, |end, byte| end << 8 | u64::from(*byte)),
-    };
-    ((end ^ text.len() as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (64 - SLOTS.ilog2())) as usize
+/// The last bytes of a text, where names and ids mostly differ. With the length, it identifies a text that is no longer.
+fn tail(text: &[u8]) -> u64 {
+    let half = |bytes: &[u8; 4]| u64::from(u32::from_le_bytes(*bytes));
+    match (text.last_chunk(), text.first_chunk().zip(text.last_chunk())) {
+        (Some(tail), _) => u64::from_le_bytes(*tail),
+        (None, Some((first, last))) => half(first) << 32 | half(last),
+        (None, None) => text.iter().fold(0, |tail, byte| tail << 8 | u64::from(*byte)),
+    }
 }
 
 /// The place of a text in its block, as one integer. SQLite limits a blob to less than 2 GiB.
@@ -205,7 +214,7 @@ impl Block {
                 let (cell, number) = (last.get_mut(column)?, varint::read(rest)?);
                 let (half, is_odd) = (number >> 1, number & 1 == 1);
                 *cell = if layout.texts >> column & 1 == 0 {
-                    cell.wrapping_add(if is_odd { !half } else { half }.cast_signed())
+                    cell.wrapping_add(varint::unzigzag(number))
                 } else if is_odd {
                     *dictionary.get(usize::try_from(half).ok()?)?
                 } else {

@@ -7,7 +7,7 @@ use super::Table;
 use super::block::corrupt;
 use crate::limits::KEYS_LISTED_MAX;
 use crate::schema::row;
-use crate::varint;
+use crate::{radix, varint};
 
 /// A packed row of an instance: its key, and the number of its table.
 pub(crate) type Entry = (i64, u8);
@@ -33,9 +33,9 @@ impl Entries {
         self.by_element.extend(element_ids(ids).into_iter().map(|id| (table, id.to_vec(), block)));
     }
 
-    /// A list has a varint for each key: twice its delta to the one before, plus the number of its table.
+    /// A list has a varint for each key: twice its zigzag-encoded delta to the one before, plus the number of its table.
     pub(crate) fn write(mut self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
-        self.by_instance.sort_unstable_by_key(|(instance, (key, _))| (*instance, *key));
+        radix::sort_by_key(&mut self.by_instance, |(instance, _)| instance.cast_unsigned());
         let instances = self.by_instance.chunk_by(|one, next| one.0 == next.0);
         let lists: Vec<_> = instances.flat_map(|it| it.chunks(KEYS_LISTED_MAX)).collect();
         let mut bytes = Vec::new();
@@ -45,7 +45,7 @@ impl Entries {
             bytes.clear();
             let mut before = first;
             for &(_, (key, table)) in list {
-                varint::write((key - before).cast_unsigned() << 1 | u64::from(table), &mut bytes);
+                varint::write(varint::zigzag(key - before) << 1 | u64::from(table), &mut bytes);
                 before = key;
             }
             parameters.bind(&instance)?;
@@ -69,7 +69,7 @@ pub(crate) fn read_list(row: &Row<'_>, entries: &mut Vec<Entry>) -> rusqlite::Re
     while !list.is_empty() {
         let number = varint::read(&mut list);
         let number = number.ok_or_else(|| corrupt(&format!("the index of instance {instance}")))?;
-        key = key.wrapping_add((number >> 1).cast_signed());
+        key = key.wrapping_add(varint::unzigzag(number >> 1));
         entries.push((key, (number & 1) as u8));
     }
     Ok(())

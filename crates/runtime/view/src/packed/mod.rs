@@ -1,6 +1,6 @@
 //! Packed rows: many variables, ended elements or ended jobs in one row of SQLite (ADR 74).
 //!
-//! A row is either *plain*, in its ordinary table, or packed in a [block](block), never both. Blocks hold disjoint key
+//! A row is either *plain*, in its ordinary table, or packed in a [`block`], never both. Blocks hold disjoint key
 //! ranges and are only appended. A packed row that changes becomes plain. Queries read both kinds through the views of
 //! [`register`].
 
@@ -53,6 +53,8 @@ pub(crate) const ELEMENTS: Table =
 /// Ended jobs.
 pub(crate) const JOBS: Table = Table::of::<Job>("job_block", "packed_job", 1);
 
+pub(crate) const TABLES: [&Table; 3] = [&VARIABLES, &ELEMENTS, &JOBS];
+
 /// The column of the process instance's key, in every table.
 pub(crate) const INSTANCE: usize = 0;
 
@@ -91,7 +93,7 @@ const NEW_VARIABLES: &str = "SELECT key, CAST(key - distance AS INTEGER) AS inst
 /// rows. `new_variable` leaves out the variables of schema 1, which have no spans. The views are temporary, because other
 /// programs and earlier releases lack the virtual tables.
 pub(crate) fn register(connection: &Connection) -> rusqlite::Result<()> {
-    for table in [&VARIABLES, &ELEMENTS, &JOBS] {
+    for table in TABLES {
         virtual_table::register(connection, table)?;
     }
     for (view, Table { plain, name, columns, .. }) in [("all_element", ELEMENTS), ("all_job", JOBS)]

@@ -67,12 +67,15 @@ impl<'a> Appender<'a> {
     }
 
     /// Appends a row, which must have a value in each indexed column. Keys must ascend, beyond the table's [`Extent`].
+    #[inline(always)]
     pub(crate) fn push(&mut self, key: i64, values: &[ValueRef<'a>]) -> rusqlite::Result<()> {
-        let length = self.encoder.bytes().len();
-        self.encoder.push(key, values);
-        if self.encoder.bytes().len() > self.table.block_bytes && self.last.is_some() {
-            self.write(length)?;
+        loop {
+            let length = self.encoder.bytes().len();
             self.encoder.push(key, values);
+            if self.encoder.bytes().len() <= self.table.block_bytes || self.last.is_none() {
+                break;
+            }
+            self.write(length)?;
         }
         self.last = Some(key);
         if let Some(table) = self.table.index {

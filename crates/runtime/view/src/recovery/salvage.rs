@@ -78,7 +78,9 @@ pub(crate) fn run(
     }
     let mut lossy_tables = Vec::new();
     for (table, has_rowid) in target.transact(|it| tables(it))? {
-        if !copy_table(&source, &target, &table, has_rowid)? {
+        // Below schema 6 they are empty, or missing.
+        let is_unused = !target.packs_rows() && packed::TABLES.iter().any(|it| it.blocks == table);
+        if !is_unused && !copy_table(&source, &target, &table, has_rowid)? {
             lossy_tables.push(table);
         }
     }
@@ -92,7 +94,7 @@ pub(crate) fn run(
         while let Some(key) = after {
             after = target.transact(|it| index_variables(it, key))?;
         }
-        for table in [&packed::ELEMENTS, &packed::JOBS] {
+        for table in packed::TABLES {
             let mut after = Some(0);
             while let Some(id) = after {
                 after = target.transact(|it| reindex(it, table, id, BLOCKS_CACHED_MAX))?;
@@ -251,6 +253,6 @@ fn index_variables(transaction: &Transaction<'_>, after: u64) -> rusqlite::Resul
     let rows = next.query_map((after, ROWS_WAITING_MAX), |row| row.try_into())?;
     let rows = rows.collect::<rusqlite::Result<Vec<(Option<u32>, u64)>>>()?;
     let terms: Vec<_> = rows.iter().filter_map(|(sum, key)| Some(((*sum)?, *key))).collect();
-    term::add(transaction, &terms)?;
+    term::add(transaction, terms)?;
     Ok(rows.last().map(|(_, key)| *key))
 }

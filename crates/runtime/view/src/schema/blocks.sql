@@ -10,7 +10,7 @@ CREATE TABLE block_by_element (
     kind INTEGER, element_id TEXT, block INTEGER, PRIMARY KEY (kind, element_id, block)
 ) WITHOUT ROWID;
 
--- The keys of an instance's packed elements and jobs, from the key `instance + distance` on. A listed row may be gone.
+-- The keys of an instance's packed elements and jobs, the first of which is `instance + distance`. A listed row may be gone.
 CREATE TABLE packed_by_instance (
     instance INTEGER, distance INTEGER, keys BLOB NOT NULL, PRIMARY KEY (instance, distance)
 ) WITHOUT ROWID;

@@ -16,6 +16,7 @@ use skep_protocol::Key;
 use crate::limits::{
     RUN_TERMS_MIN, RUNS_MERGED, TERM_BYTES_MAX, TERM_PAGE_BYTES, TERMS_SOUGHT_MIN,
 };
+use crate::radix;
 
 pub(crate) use page::keys;
 
@@ -71,11 +72,12 @@ pub(crate) fn is_scan_faster(connection: &Connection, sums: usize) -> rusqlite::
 }
 
 /// Adds terms, which must be sorted by key.
-pub(crate) fn add(transaction: &Transaction<'_>, terms: &[Term]) -> rusqlite::Result<()> {
+pub(crate) fn add(transaction: &Transaction<'_>, mut terms: Vec<Term>) -> rusqlite::Result<()> {
     if terms.is_empty() {
         return Ok(());
     }
-    let mut level = write_run(transaction, &sorted(terms))?;
+    radix::sort_by_key(&mut terms, |(sum, _)| (*sum).into());
+    let mut level = write_run(transaction, &terms)?;
     while level < level_of(RUN_TERMS_MIN) {
         let mut runs = transaction.prepare_cached("SELECT id FROM term_run WHERE level = ?")?;
         let runs = runs.query_map([level], |row| row.get(0))?;
@@ -86,16 +88,6 @@ pub(crate) fn add(transaction: &Transaction<'_>, terms: &[Term]) -> rusqlite::Re
         level = merge(transaction, &runs)?;
     }
     Ok(())
-}
-
-/// Sorts terms by checksum. It sorts one integer for each, with the term's index below its checksum, because pairs take
-/// longer to compare.
-fn sorted(terms: &[Term]) -> Vec<Term> {
-    let mut packed: Vec<u64> =
-        terms.iter().zip(0..).map(|((sum, _), index)| u64::from(*sum) << 32 | index).collect();
-    packed.sort_unstable();
-    let terms = packed.iter().filter_map(|it| terms.get((it & 0xffff_ffff) as usize));
-    terms.copied().collect()
 }
 
 /// Merges runs into one, and returns its level.

@@ -31,7 +31,7 @@ fn terms_are_found_in_whatever_run_they_are() {
     };
     for commit in 0..40 {
         let terms = (commit * 3_000..(commit + 1) * 3_000).map(|it| (sum(it), key(it)));
-        database.transact(|it| add(it, &terms.collect::<Vec<_>>())).unwrap();
+        database.transact(|it| add(it, terms.collect())).unwrap();
     }
     // Not as a search, which has to end in time.
     database
@@ -80,7 +80,7 @@ fn terms_of_variables_that_are_gone_are_forgotten() {
     };
     let sum = |key: Key| if key.is_multiple_of(4) { 7 } else { spread(key) };
     let terms: Vec<Term> = (0..20_000).map(|key| (sum(key), key)).collect();
-    database.transact(|it| add(it, &terms)).unwrap();
+    database.transact(|it| add(it, terms.clone())).unwrap();
     assert_eq!(size_with((0..20_000).collect()), (1, 20_000));
     let (runs, terms) = size_with((18_000..20_000).collect());
     assert!(runs == 1 && (2_000..4_000).contains(&terms), "{runs} {terms}");
@@ -96,7 +96,9 @@ fn add_full_runs(database: &Database, runs: std::ops::Range<u64>, each: u64) -> 
     for run in runs {
         let terms: Vec<Term> = (run * each..(run + 1) * each).map(|key| (sum(key), key)).collect();
         let full = |it: &Transaction<'_>| {
-            write_pages(it, new_run(it, level_of(RUN_TERMS_MIN))?, &sorted(&terms))
+            let mut terms = terms.clone();
+            terms.sort_unstable();
+            write_pages(it, new_run(it, level_of(RUN_TERMS_MIN))?, &terms)
         };
         database.transact(full).unwrap();
         all.extend(terms);
