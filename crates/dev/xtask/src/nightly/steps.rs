@@ -306,11 +306,14 @@ fn operaton(seed: u64) -> Vec<Piece> {
         .collect()
 }
 
-/// The tests of the view's VFS under Valgrind.
+/// The tests of the view's VFS and virtual tables under Valgrind.
 fn memcheck() -> Task {
     Task::cargo("test --locked --package skep-view --lib --config")
         .with(MEMCHECK)
+        .with("--")
         .with("checksum::")
+        .with("packed::tests::every_plan")
+        .requiring(Evidence::Text("test packed::tests::every_plan".to_owned()))
         .requiring(Evidence::PassedTest)
         .requiring(Evidence::Text("test files::checksum::vfs::".to_owned()))
         .requiring(Evidence::Text("ERROR SUMMARY: 0 errors".to_owned()))
