@@ -92,31 +92,51 @@ pub(super) fn sweep(
         return Ok((0, None));
     }
     without_triggers(transaction, |deleted| {
-        let mut survivor =
-            transaction.prepare_cached("SELECT min(key) FROM process_instance WHERE key >= ?")?;
-        let (mut rest, mut at_once) = (doomed.as_slice(), INSTANCES_SWEPT_AT_ONCE);
         let (mut removed, mut last) = (0, None);
-        while let Some(&first) = rest.first()
-            && removed < rows_max
-            && at_once > 0
-        {
-            let end: Option<Key> = survivor.query_row([first], |row| row.get(0))?;
-            let count = rest.partition_point(|it| end.is_none_or(|end| *it < end));
-            let (run, behind) = rest.split_at(count.clamp(1, at_once));
-            let range = (first, run.last().copied().unwrap_or(first));
-            let Some(plain) = sweep_run(transaction, range, rows_max, deleted)? else {
-                // An instance that is too large by itself is removed in parts, row by row.
-                at_once = run.len() / 2;
-                continue;
-            };
-            let indexed = super::sweep_indexed(transaction, range, rows_max)?;
-            removed += plain + indexed;
+        for chunk in doomed.chunks(INSTANCES_SWEPT_AT_ONCE) {
+            let (plain, done) = sweep_plain(transaction, chunk, rows_max, deleted)?;
+            removed += plain;
+            let Some(instances) = chunk.first().copied().zip(done) else { break };
+            // For all runs together, because they share blocks.
+            let indexed = super::sweep_indexed(transaction, instances, rows_max)?;
+            removed += indexed;
             if indexed < rows_max {
-                (last, rest) = (Some(range.1), behind);
+                last = done;
+            }
+            if removed >= rows_max || done.as_ref() != chunk.last() {
+                break;
             }
         }
         Ok((removed, doomed.first().copied().zip(last)))
     })
+}
+
+/// Removes about `rows_max` plain elements and jobs of some instances, in runs between those that stay. Returns their number,
+/// and the last instance that has none left.
+fn sweep_plain(
+    transaction: &Transaction<'_>,
+    mut instances: &[Key],
+    rows_max: usize,
+    deleted: &mut Deleted,
+) -> rusqlite::Result<(usize, Option<Key>)> {
+    let mut survivor =
+        transaction.prepare_cached("SELECT min(key) FROM process_instance WHERE key >= ?")?;
+    let (mut removed, mut last, mut at_once) = (0, None, instances.len());
+    while let Some(&first) = instances.first()
+        && removed < rows_max
+        && at_once > 0
+    {
+        let end: Option<Key> = survivor.query_row([first], |row| row.get(0))?;
+        let count = instances.partition_point(|it| end.is_none_or(|end| *it < end));
+        let (run, behind) = instances.split_at(count.clamp(1, at_once));
+        let range = (first, run.last().copied().unwrap_or(first));
+        match sweep_run(transaction, range, rows_max, deleted)? {
+            Some(rows) => (removed, last, instances) = (removed + rows, Some(range.1), behind),
+            // An instance that is too large by itself is removed in parts, row by row.
+            None => at_once = run.len() / 2,
+        }
+    }
+    Ok((removed, last))
 }
 
 /// Removes the plain elements and jobs of a range of keys in which no instance stays. `None` if it has more than `rows_max`
