@@ -1,4 +1,4 @@
-"""Compares two responses exactly, except for the keys and cursors that differ by design."""
+"""Compares two responses exactly, except for the keys, cursors and positions that differ by design."""
 
 import re
 from collections.abc import Iterator
@@ -53,6 +53,9 @@ class Comparison:
         # In Python, 1, 1.0 and True are equal.
         if type(expected) is not type(actual):
             return False
+        # Records that a timer causes, such as audit entries, shift the positions of a log.
+        if self.has_new_keys and path.endswith(".position"):
+            return True
         if not isinstance(expected, str):
             return bool(expected == actual)
         if path.endswith(CURSOR_FIELDS):

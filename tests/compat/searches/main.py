@@ -64,6 +64,7 @@ class Run:
     def commands(self) -> str:
         self.mirror.comparison.has_new_keys = True
         self.workload.succeeded.clear()
+        self.workload.populate(self.options.instances)
         for _ in range(COMMANDS):
             self.workload.step()
             for _ in range(QUERIES_AFTER_COMMAND):

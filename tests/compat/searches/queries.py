@@ -48,6 +48,8 @@ OPERAND_FIELDS = {
     "incidentErrorHashCode": "errorHashCode",
     "jobType": "type",
     "keywords": "elementId",
+    # The logs differ in their positions, but not in the first ones.
+    "position": "processDefinitionVersion",
     "resourceContains": "elementId",
 }
 

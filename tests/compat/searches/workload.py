@@ -105,6 +105,8 @@ class Workload:
     def step(self) -> None:
         (command,) = self.random.choices(list(self.weights), list(self.weights.values()))
         self.succeeded[command.__name__] += command()
+        # Work that continues after the response, such as a batch, must not race the clock.
+        self.mirror.advance_clock(0)
         self.mirror.advance_clock(self.random.choice((1, 1, 250, 5_000)))
 
     def unused(self) -> list[str]:
