@@ -25,6 +25,8 @@ pub(crate) struct Hooks {
     overlaps: RefCell<Overlaps>,
     /// For each node and failpoint: which of the next operations fail, counted from 0.
     failures: RefCell<BTreeMap<(u32, &'static str), Range<u64>>>,
+    /// The replicas that have installed a snapshot, and have not fetched a history since.
+    unfetched: RefCell<BTreeSet<(NodeId, u32)>>,
 }
 
 impl Hooks {
@@ -35,6 +37,10 @@ impl Hooks {
 
     pub(crate) fn knobs_read(&self) -> BTreeSet<&'static str> {
         self.knobs_read.borrow().clone()
+    }
+
+    pub(crate) fn unfetched(&self) -> BTreeSet<(NodeId, u32)> {
+        self.unfetched.borrow().clone()
     }
 
     pub(crate) fn overlaps(&self) -> RefMut<'_, Overlaps> {
@@ -102,6 +108,11 @@ impl Simulator for Hooks {
         let Some((probe, node)) = Probe::named(name).zip(acting_node()) else { return };
         let hit = Hit { probe, node: NodeId(node), partition, value };
         self.overlaps().observe(hit);
+        if probe == Probe::SnapshotInstalled {
+            self.unfetched.borrow_mut().insert((hit.node, partition));
+        } else if probe == Probe::HistoryFetched {
+            self.unfetched.borrow_mut().remove(&(hit.node, partition));
+        }
         self.listeners.borrow_mut().retain_mut(|listener| listener(hit).is_continue());
     }
 }

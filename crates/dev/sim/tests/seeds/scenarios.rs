@@ -88,6 +88,11 @@ fn a_broker_that_missed_its_removal_finds_out() {
     holds("a-broker-misses-its-removal");
 }
 
+#[test]
+fn a_rollback_spares_the_last_complete_history() {
+    holds("a-rollback-spares-the-last-complete-history");
+}
+
 /// It was taken for lost and removed, which left the history on one disk.
 #[test]
 fn a_leaving_replica_that_restarts_waits_for_the_other_views() {
