@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 
 use prost::Message;
-use rusqlite::types::Type;
+use rusqlite::types::{FromSql, Type};
 use rusqlite::{OptionalExtension, Row, Transaction, params};
 use skep_protocol::{ElementType, Key};
 
 use crate::analytics::{Counts, Histogram, Metrics};
 use crate::entity::state::{ElementState, InstanceState};
 use crate::entity::{ElementInstance, Incident, ProcessInstance};
+use crate::packed::ELEMENTS;
+use crate::packed::block::PackedRow;
 use crate::schema::MINUTE_MS;
 
 /// The bucket widths in milliseconds, each a multiple of the one before: a minute, an hour and a UTC day.
@@ -75,6 +77,18 @@ impl<'a> Fact<'a> {
         })
     }
 
+    /// Reads a packed element instance.
+    pub(crate) fn of_packed(row: PackedRow<'a>) -> rusqlite::Result<Self> {
+        Ok(Self {
+            kind: FromSql::column_result(row.value(const { ELEMENTS.column("kind") }))?,
+            definition: FromSql::column_result(row.value(const { ELEMENTS.column("definition") }))?,
+            element_id: row.value(const { ELEMENTS.column("element_id") }).as_str_or_null()?,
+            state: FromSql::column_result(row.value(const { ELEMENTS.column("state") }))?,
+            started: FromSql::column_result(row.value(const { ELEMENTS.column("started") }))?,
+            ended: FromSql::column_result(row.value(const { ELEMENTS.column("ended") }))?,
+        })
+    }
+
     /// The row after an upsert of `self` over `before`.
     pub(super) fn over(self, before: Self) -> Self {
         Self {
@@ -108,12 +122,16 @@ impl Delta {
         }
         let id = if kind == PROCESS { Some(PROCESS_ID) } else { element };
         let Some(id) = id.filter(|_| !WRAPPERS.contains(&kind)) else { return };
-        if let Some(started) = started {
+        // Most rows end in the minute of their start, and then need one lookup.
+        let minute = |ms| floor(ms, MINUTE_MS);
+        let starts_with_end = started.is_some() && started.map(minute) == fact.ended.map(minute);
+        if let Some(started) = started.filter(|_| !starts_with_end) {
             self.change(started, definition, id, |it| it.counts.started += sign);
         }
         let Some(ended) = fact.ended else { return };
         let is_completed = fact.state == Some(COMPLETED);
         self.change(ended, definition, id, |Metrics { counts, durations }| {
+            counts.started += if starts_with_end { sign } else { 0 };
             *(if is_completed { &mut counts.completed } else { &mut counts.canceled }) += sign;
             // A task that a timer interrupts has still waited. The duration of a canceled process is meaningless.
             if let Some(started) = started.filter(|_| is_completed || kind != PROCESS) {
