@@ -53,8 +53,9 @@ macro_rules! stored {
     )*};
 }
 
-stored!(false, it => ValueRef::Integer(i64::from(*it)), for bool, u8, i32, u32, i64);
+stored!(false, it => ValueRef::Integer(i64::from(*it)), for bool, u8, i32, u32);
 stored!(false, it => ValueRef::Integer(*it as i64), for u64, usize);
+stored!(false, it => ValueRef::Integer(*it), for i64);
 stored!(false, it => ValueRef::Blob(it), for Vec<u8>);
 stored!(true, it => ValueRef::Text(it.as_bytes()), for String, Id);
 
