@@ -13,8 +13,9 @@ use crate::limits::{PACKED_VARIABLE_BYTES_MAX, VALUE_REMEMBERED_BYTES_MIN};
 use crate::packed::VARIABLES;
 use crate::packed::index::Entries;
 use crate::packed::store::{Appender, Extent, candidates, remove_keys};
+use crate::radix;
 use crate::schema::row;
-use crate::{radix, term};
+use crate::term;
 
 /// The variables of a batch, in the order of the log. They are most of its rows, so their texts share one allocation.
 #[derive(Debug, Default)]

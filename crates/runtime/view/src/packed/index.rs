@@ -6,8 +6,9 @@ use rusqlite::{Connection, Row, Transaction};
 use super::Table;
 use super::block::corrupt;
 use crate::limits::KEYS_LISTED_MAX;
+use crate::radix;
 use crate::schema::row;
-use crate::{radix, varint};
+use crate::varint;
 
 /// A packed row of an instance: its key, and the number of its table.
 pub(crate) type Entry = (i64, u8);
