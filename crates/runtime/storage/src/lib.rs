@@ -14,6 +14,7 @@
 
 mod crash_points;
 pub mod data_dir;
+mod erasure;
 pub mod journal;
 pub mod limits;
 mod number;
@@ -22,6 +23,7 @@ pub mod state;
 
 pub use crash_points::CRASH_POINTS;
 pub use data_dir::{DataDir, DataDirError, FolderLevel, UnfinishedDataDir};
+pub use erasure::{ErasureProgress, ErasureStep};
 pub use journal::{Journal, JournalError, JournalOptions, StreamHandle};
 pub use snapshot::{SnapshotError, SnapshotInfo};
 pub use state::{DiskStore, MemoryStore, StateError, StateStore, StateView, WriteBatch};

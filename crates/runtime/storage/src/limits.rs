@@ -82,6 +82,9 @@ pub(crate) const STATE_SWEEP_BLOCKS_MIN: u32 = 1024;
 /// checkpoint, and the memory for it.
 pub(crate) const STATE_SWEEP_BYTES: usize = 32 * 1024 * 1024;
 
+/// How much of a state one step of an erasure reads, in bytes: checkpoints wait for it, some ten milliseconds.
+pub(crate) const STATE_ERASURE_BYTES: usize = if cfg!(test) { 16 * 1024 } else { 4 * 1024 * 1024 };
+
 /// Size of a chunk of a snapshot, in bytes (more if a single entry is larger): large enough that
 /// headers and messages do not matter, small enough to send one between two heartbeats.
 pub(crate) const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;

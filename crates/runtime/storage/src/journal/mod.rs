@@ -61,6 +61,7 @@
 //!   bytes, the index where it starts and the index after its last (8 bytes each).
 //!
 //! A segment may continue with copies of small streams, so that older segments can be freed (`writer::relocation`).
+//! An erasure ends a segment early, and removes the old ones instead of recycling them (`writer::erasure`).
 //!
 //! Every write is followed by a frame header of zeros, which the next write overwrites.
 //!
@@ -97,6 +98,7 @@ pub use stream::{Done, StreamHandle};
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
@@ -105,8 +107,9 @@ use std::thread::ThreadId;
 use parking_lot::{Condvar, Mutex};
 use skep_env::task::Dedicated;
 use skep_env::{Clock, Disk, DiskFile, OsTasks, SystemClock, Tasks};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, oneshot};
 
+use crate::erasure::{ErasureProgress, ErasureStep};
 use crate::limits;
 use error::at;
 use format::FRAME_HEADER_BYTES;
@@ -225,9 +228,13 @@ struct Queue {
     /// Look after the reserves even if there is nothing to write.
     look_for_space: bool,
     give_up_ballast: bool,
+    erasure: Option<ErasureRequest>,
     /// May not wait for room: it is the one who makes it.
     writer: Option<ThreadId>,
 }
+
+/// A step of an erasure, and the channel for its result.
+type ErasureRequest = (ErasureStep, oneshot::Sender<io::Result<ErasureProgress>>);
 
 impl Shared {
     fn health(&self) -> JournalHealth {
@@ -352,6 +359,15 @@ impl Journal {
         let mut queue = self.shared.queue.lock();
         queue.give_up_ballast = true;
         self.shared.work.notify_one();
+    }
+
+    /// Runs a step in removing the files that have purged or truncated entries. The channel is closed without a result if
+    /// the journal is dropped, or another step is requested first.
+    pub fn erase(&self, step: ErasureStep) -> oneshot::Receiver<io::Result<ErasureProgress>> {
+        let (reply, result) = oneshot::channel();
+        self.shared.queue.lock().erasure = Some((step, reply));
+        self.shared.work.notify_one();
+        result
     }
 
     /// Looks for free space now instead of at the next regular time.

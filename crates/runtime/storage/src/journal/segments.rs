@@ -52,6 +52,8 @@ struct Spare {
     file: Arc<dyn DiskFile>,
     /// Recycled: all its blocks have been written, so nothing needs to be zeroed ahead.
     written: bool,
+    /// This process has created it, and has written nothing to it.
+    is_blank: bool,
 }
 
 /// Spare segments and ballast.
@@ -86,7 +88,7 @@ impl Reserves {
             reserves.next_spare = reserves.next_spare.max(number + 1);
             let file = disk.open(&path, OpenMode::ReadWrite)?;
             if file.len_bytes()? == u64::from(segment_bytes) {
-                reserves.spares.push(Spare { number, file, written: false });
+                reserves.spares.push(Spare { number, file, written: false, is_blank: false });
             } else {
                 disk.remove(&path)?;
             }
@@ -129,7 +131,7 @@ impl Reserves {
         self.next_spare += 1;
         let bytes = u64::from(self.segment_bytes);
         let file = reserve(disk, &spare_path(&self.folder, number), bytes)?;
-        self.spares.push(Spare { number, file, written: false });
+        self.spares.push(Spare { number, file, written: false, is_blank: true });
         Ok(())
     }
 
@@ -155,16 +157,26 @@ impl Reserves {
         Ok(())
     }
 
-    /// Turns a segment that nobody needs into a spare, or removes it when there are enough. The
-    /// folder must be synced before the spare is used: else a crash could bring the segment back
-    /// under its old name with its new content.
+    /// Removes the spares that may have old entries.
+    pub(super) fn remove_used_spares(&mut self, disk: &dyn Disk) -> io::Result<()> {
+        while let Some((at, used)) = self.spares.iter().enumerate().find(|(_, it)| !it.is_blank) {
+            disk.remove(&spare_path(&self.folder, used.number))?;
+            self.spares.remove(at);
+        }
+        Ok(())
+    }
+
+    /// Turns a segment that nobody needs into a spare, or removes it when there are enough or its
+    /// file is not to be reused. The folder must be synced before the spare is used: else a crash
+    /// could bring the segment back under its old name with its new content.
     pub(super) fn recycle(
         &mut self,
         disk: &dyn Disk,
         segment: u64,
-        file: Arc<dyn DiskFile>,
+        reusable: Option<Arc<dyn DiskFile>>,
     ) -> io::Result<()> {
         let path = segment_path(&self.folder, segment);
+        let Some(file) = reusable else { return disk.remove(&path) };
         let is_usable = file.len_bytes()? == u64::from(self.segment_bytes);
         if self.spares.len() >= SPARE_SEGMENTS_MAX || !is_usable {
             return disk.remove(&path);
@@ -172,7 +184,7 @@ impl Reserves {
         let number = self.next_spare;
         disk.rename(&path, &spare_path(&self.folder, number))?;
         self.next_spare += 1;
-        self.spares.push(Spare { number, file, written: true });
+        self.spares.push(Spare { number, file, written: true, is_blank: false });
         Ok(())
     }
 
@@ -187,9 +199,10 @@ impl Reserves {
     ) -> io::Result<ActiveSegment> {
         let header = SegmentHeader { segment_bytes: self.segment_bytes, ..header };
         self.take_spare(disk)?;
-        let Some(spare) = self.spares.last() else {
+        let Some(spare) = self.spares.last_mut() else {
             return Err(io::ErrorKind::StorageFull.into());
         };
+        spare.is_blank = false;
         let path = spare_path(&self.folder, spare.number);
         let (mut buffer, chain) = first_bytes(header, encode);
         let end = buffer.len() as u32;

@@ -1,5 +1,6 @@
 //! Writes the journal: on its own thread, or on that of a caller who has nothing else to do.
 
+mod erasure;
 mod hard_states;
 mod relocation;
 mod space;
@@ -12,12 +13,14 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use skep_env::{DirectWriter, descriptors};
 
+use self::erasure::Erasure;
 use self::hard_states::HardStates;
+use self::relocation::Relocation;
 use super::error::{copy, is_full, not_opened};
 use super::format::{FRAME_HEADER_BYTES, FrameEncoder, FrameKind, SegmentHeader, StreamBounds};
 use super::mark::Mark;
 use super::segments::{ActiveSegment, Reserves};
-use super::stream::{FramePlace, Operation, poisoned};
+use super::stream::{FramePlace, Operation, Stream, poisoned};
 use super::{JournalHealth, Shared};
 use crate::limits::{
     CONTROL_RESERVE_BYTES, GROUP_BYTES_MAX, INLINE_FLUSH_US_MAX, SPACE_RECHECK_MS, ZERO_AHEAD_BYTES,
@@ -44,6 +47,7 @@ pub(super) struct Writer {
     segment_is_fresh: bool,
     /// Operations have left the queue, and wait for the latency of a simulated disk.
     is_delaying: bool,
+    erasure: Erasure,
 }
 
 /// What the writer's thread does next.
@@ -86,6 +90,7 @@ impl Writer {
             folder_is_behind: false,
             segment_is_fresh: false,
             is_delaying: false,
+            erasure: Erasure::default(),
         }
     }
 
@@ -103,6 +108,7 @@ impl Writer {
                     let mut writer = writer.lock();
                     writer.is_delaying = false;
                     writer.write(operations);
+                    writer.serve_erasure();
                     writer.look_after_space();
                 }
                 Next::Wait => shared.work.notified().await,
@@ -128,11 +134,13 @@ impl Writer {
             self.publish();
         }
         let operations = shared.take_operations(&mut queue);
+        // It is served after these, so that the purges before it are durable.
+        self.erasure.request = queue.erasure.take();
         if operations.is_empty() {
             if queue.closed {
                 return Next::Stop;
             }
-            if !std::mem::take(&mut queue.look_for_space) {
+            if !std::mem::take(&mut queue.look_for_space) && self.erasure.request.is_none() {
                 let waits = self.has_reserves() || shared.health() == JournalHealth::Poisoned;
                 return if waits { Next::Wait } else { Next::WaitForSpace };
             }
@@ -145,6 +153,7 @@ impl Writer {
             }
             self.write(operations);
         }
+        self.serve_erasure();
         self.look_after_space();
         Next::Look
     }
@@ -283,7 +292,8 @@ impl Writer {
                 let text = "an entry does not fit into an empty segment; use larger segments";
                 return Err(WriteError::Broken(io::Error::new(io::ErrorKind::InvalidInput, text)));
             }
-            return self.change_segment();
+            let streams = self.streams();
+            return self.change_segment(&streams, self.relocations(&streams));
         }
         let bytes = self.buffer.len();
         if let Err(error) = self.flush_buffer() {
@@ -382,8 +392,15 @@ impl Writer {
         }
     }
 
-    fn change_segment(&mut self) -> Result<(), WriteError> {
-        let streams = self.shared.streams.lock().values().cloned().collect::<Vec<_>>();
+    fn streams(&self) -> Vec<Arc<Stream>> {
+        self.shared.streams.lock().values().cloned().collect()
+    }
+
+    fn change_segment(
+        &mut self,
+        streams: &[Arc<Stream>],
+        mut relocations: Vec<Relocation>,
+    ) -> Result<(), WriteError> {
         let bounds = streams.iter().map(|stream| {
             let state = stream.state.lock();
             StreamBounds {
@@ -400,7 +417,6 @@ impl Writer {
             previous_chain: self.active.chain,
         };
         skep_env::crash_point!("journal.before-segment");
-        let mut relocations = self.relocations(&streams);
         let started = self.reserves.start_segment(self.shared.disk.as_ref(), header, |encoder| {
             encoder.state(&bounds);
             relocations.iter_mut().for_each(|it| it.encode(encoder));

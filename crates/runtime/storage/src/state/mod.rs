@@ -20,6 +20,8 @@ use std::io;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
+use crate::erasure::{ErasureProgress, ErasureStep};
+
 pub use disk::{DiskStore, DiskStoreOptions};
 pub use memory::MemoryStore;
 
@@ -170,6 +172,14 @@ pub trait StateStore: StateView + Send + Sync {
     /// When the disk fails.
     fn room_bytes(&self) -> Result<u64, StateError> {
         Ok(u64::MAX)
+    }
+
+    /// Runs a step in removing deleted and replaced rows from its files. Commits may come between the steps.
+    ///
+    /// # Errors
+    /// When the disk fails. The rows are unchanged.
+    fn erase(&self, _step: ErasureStep) -> Result<ErasureProgress, StateError> {
+        Ok(ErasureProgress::Done)
     }
 }
 

@@ -1,5 +1,6 @@
 mod crash;
 mod damage;
+mod erasure;
 mod format;
 mod inline;
 mod mark;

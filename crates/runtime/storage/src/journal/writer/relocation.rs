@@ -51,6 +51,15 @@ impl Writer {
         relocations
     }
 
+    /// All streams that have entries, if they fit into the next segment together, and can be read.
+    pub(super) fn relocate_all(&self, streams: &[Arc<Stream>]) -> Option<Vec<Relocation>> {
+        let sizes = streams.iter().map(|it| (it, it.state.lock().frames_bytes));
+        let live: Vec<_> = sizes.filter(|(_, bytes)| *bytes > 0).collect();
+        let bytes: u64 = live.iter().map(|(_, bytes)| bytes + 2 * frame_bytes(0) as u64).sum();
+        let read = live.into_iter().map(|(stream, _)| self.read_stream(stream.clone()));
+        (bytes <= self.shared.relocation_bytes_max()).then(|| read.collect())?
+    }
+
     fn read_stream(&self, stream: Arc<Stream>) -> Option<Relocation> {
         let (first, places) = {
             let state = stream.state.lock();

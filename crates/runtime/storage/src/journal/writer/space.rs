@@ -1,10 +1,12 @@
 //! Frees segments, keeps the reserves, and publishes how much room is left.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use super::{WriteError, Writer};
 use crate::journal::JournalHealth;
+use crate::journal::stream::Stream;
 
 impl Writer {
     pub(super) fn has_reserves(&self) -> bool {
@@ -66,24 +68,27 @@ impl Writer {
         }
     }
 
-    fn free_segments(&mut self) -> Result<(), WriteError> {
+    /// The oldest segment that a stream has entries in, or else the active one.
+    pub(super) fn oldest_needed(&self) -> u64 {
+        let first = |it: &Arc<Stream>| it.state.lock().frames.front().map(|frame| frame.segment);
+        self.streams().iter().filter_map(first).min().unwrap_or(self.active.number)
+    }
+
+    pub(super) fn free_segments(&mut self) -> Result<(), WriteError> {
         let oldest_number = self.shared.files.lock().keys().next().copied();
         if oldest_number.is_none_or(|it| it >= self.active.number) {
             return Ok(());
         }
         // A relocation counts only once the name of its segment is durable.
         self.flush_folder()?;
-        let streams = self.shared.streams.lock().values().cloned().collect::<Vec<_>>();
-        let needed = streams
-            .iter()
-            .filter_map(|stream| stream.state.lock().frames.front().map(|frame| frame.segment));
-        let needed = needed.min().unwrap_or(self.active.number);
+        let needed = self.oldest_needed();
         loop {
             // Oldest first, so that the numbers that are left stay without gaps.
             let oldest = self.shared.files.lock().iter().next().map(|(k, v)| (*k, v.clone()));
             let Some((number, file)) = oldest.filter(|(number, _)| *number < needed) else { break };
             let disk = self.shared.disk.as_ref();
-            self.reserves.recycle(disk, number, file).map_err(WriteError::Passing)?;
+            let reusable = (!self.erasure.includes(number)).then_some(file);
+            self.reserves.recycle(disk, number, reusable).map_err(WriteError::Passing)?;
             self.shared.files.lock().remove(&number);
             self.folder_is_behind = true;
         }

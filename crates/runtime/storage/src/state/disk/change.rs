@@ -232,7 +232,7 @@ impl<'a> Writing<'a> {
         }
     }
 
-    /// Makes nodes of entries, and entries of the level above of the nodes; `bound` is that of the first node.
+    /// Makes nodes of entries, and entries of the level above of the nodes; `bound` is the least for the first node.
     fn pack(
         &mut self,
         entries: &mut Entries,
@@ -246,13 +246,13 @@ impl<'a> Writing<'a> {
             entries.encode(from, to, &mut node);
             let place = self.put(&node)?;
             let first = entries.key(from);
+            // A prefix of the first key, so that no branch keeps a part of a key that was deleted.
             let bound = match from.checked_sub(1) {
-                None => bound,
+                _ if !entries.is_leaf() => first,
+                None if first.starts_with(bound) => bound,
+                None => &first[..=common(bound, first)],
                 // The shortest one that is above all before it.
-                Some(before) if entries.is_leaf() => {
-                    &first[..common(entries.key(before), first) + 1]
-                }
-                Some(_) => first,
+                Some(before) => &first[..=common(entries.key(before), first)],
             };
             above.push([bound, &[]], Payload::There(place));
             from = to;

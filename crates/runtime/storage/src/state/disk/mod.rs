@@ -29,6 +29,7 @@
 //! Version 1 was a file of LMDB; see `format1`.
 
 mod change;
+mod erasure;
 mod node;
 mod pages;
 mod place;
@@ -48,6 +49,7 @@ use parking_lot::{Mutex, RwLock};
 use skep_env::{Disk, DiskFile, OpenMode};
 
 use self::change::{Blocks, TreeChange, Writing};
+use self::erasure::Erasure;
 use self::pages::Pages;
 use self::place::{BLOCK_BYTES, Place, blocks_of};
 use self::read::{DiskView, Version};
@@ -55,6 +57,7 @@ use self::root::{Found, ROOT_BLOCKS, Root};
 use self::space::Space;
 use self::sweep::Sweep;
 use super::{StateError, StateStore, StateView, Visit, WriteBatch, format1};
+use crate::erasure::{ErasureProgress, ErasureStep};
 use crate::limits::STATE_CACHE_BYTES_DEFAULT;
 
 /// The name that the file had in version 1, too: whoever copies or looks for it finds it.
@@ -94,6 +97,7 @@ struct Writer {
     /// A root record was written, and nobody knows whether it counts.
     is_doubtful: bool,
     sweep: Sweep,
+    erasure: Erasure,
 }
 
 /// What becomes of the meta bytes.
@@ -194,8 +198,8 @@ impl DiskStore {
             pages.file.set_len(end).map_err(pages.failed("truncate an interrupted commit from"))?;
         }
         let room_bytes = AtomicU64::new(bytes_of(space.free_blocks()));
-        let writer =
-            Writer { space, held: Vec::new(), is_doubtful: false, sweep: Sweep::default() };
+        let (held, sweep, erasure) = Default::default();
+        let writer = Writer { space, held, is_doubtful: false, sweep, erasure };
         let current = RwLock::new(Arc::new(Version { root }));
         Ok(Self { pages, current, writer: Mutex::new(writer), room_bytes })
     }
@@ -209,8 +213,16 @@ impl DiskStore {
             change.key.insert(0, change.table);
             (change.key, change.value)
         });
-        let mut changes: Vec<TreeChange> = changes.collect();
-        let writer = &mut *self.writer.lock();
+        let changes = changes.collect();
+        self.write_changes(&mut self.writer.lock(), changes, meta)
+    }
+
+    fn write_changes(
+        &self,
+        writer: &mut Writer,
+        mut changes: Vec<TreeChange>,
+        meta: Meta<'_>,
+    ) -> Result<(), StateError> {
         let root = writer.begin(&self.pages, self.current.read().root)?;
         let moved = writer.sweep.next(&self.pages, root.tree, &writer.space)?;
         if let Some((limit, rows)) = moved {
@@ -437,5 +449,9 @@ impl StateStore for DiskStore {
 
     fn room_bytes(&self) -> Result<u64, StateError> {
         Ok(self.room_bytes.load(Ordering::Relaxed))
+    }
+
+    fn erase(&self, step: ErasureStep) -> Result<ErasureProgress, StateError> {
+        self.erasure_step(&mut self.writer.lock(), step)
     }
 }

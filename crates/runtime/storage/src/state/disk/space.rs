@@ -126,6 +126,17 @@ impl Space {
         }
     }
 
+    /// The first free blocks from this one on.
+    pub(super) fn free_from(&self, block: u32) -> Option<Blocks> {
+        [&self.near, &self.far].into_iter().find_map(|Runs { runs, .. }| {
+            let mut candidates =
+                runs.range(..block).next_back().into_iter().chain(runs.range(block..));
+            let (start, length) = candidates.find(|(start, length)| *start + *length > block)?;
+            let first = block.max(*start);
+            Some((first, start + length - first))
+        })
+    }
+
     /// What is not free, from `first` on.
     pub(super) fn used(&self, first: u32) -> Vec<Blocks> {
         let mut used = Vec::new();
