@@ -4,7 +4,7 @@ use std::path::Path;
 
 use rusqlite::ffi;
 
-use crate::limits::SEARCHES_RUNNING_MAX;
+use crate::limits::{SCRUBBED_BYTES_MAX, SEARCHES_RUNNING_MAX};
 
 /// Why a query failed or the view stopped. A variant is documented where its message leaves something out.
 #[derive(Debug, thiserror::Error)]
@@ -85,6 +85,10 @@ pub enum ViewError {
     )]
     Backfilling,
     #[error(
+        "the view has not indexed the documents of its history: that takes feature level 4, and then some minutes"
+    )]
+    UnindexedDocuments,
+    #[error(
         "the search timed out after {seconds} s: narrow it, preferably by a key, a process \
          definition, a business id or a variable with its value"
     )]
@@ -111,6 +115,26 @@ pub enum ViewError {
          needs {wanted}; try again"
     )]
     Behind { partition: u32, has: u64, wanted: u64 },
+}
+
+/// Why deleted data may remain in the files of a view.
+#[derive(Debug, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages are the documentation")]
+pub enum ErasureError {
+    #[error(transparent)]
+    View(#[from] ViewError),
+    #[error("it needs feature level 4; upgrade all nodes, and remove --max-feature-level")]
+    FeatureLevel,
+    #[error("its file is being rewritten")]
+    Rewriting,
+    #[error("its file has to be rewritten, which needs {} MB of free space", .bytes / 1_000_000)]
+    NoRoom { bytes: u64 },
+    #[error("its file is larger than {} GiB; add partitions, or shorten --history", SCRUBBED_BYTES_MAX >> 30)]
+    TooLarge,
+    #[error("a backup, a transfer or another program is reading its WAL")]
+    WalInUse,
+    #[error("it does not follow the log at present; see /actuator/view")]
+    Interrupted,
 }
 
 impl From<rusqlite::Error> for ViewError {

@@ -7,14 +7,14 @@
 //!
 //! | layer | contents |
 //! |---|---|
-//! | [`limits`], `radix`, `varint`, `error` | constants, sorting, the encoding of numbers, and the error type |
+//! | [`limits`], `pseudonym`, `radix`, `varint`, `error` | constants, hashes of names, sorting, the encoding of numbers, and the error type |
 //! | `files`, `schema`, `term`, `blocking` | page checksums and snapshots; tables and migrations; the index of variables; threads |
 //! | [`entity`] | one file for each entity: its row, its search fields and its result |
 //! | [`statistic`], [`analytics`], `packed` | the declarations and results of aggregating queries; blocks of rows, and their virtual tables |
 //! | `request` | requests and responses |
 //! | `batch` | rows that wait in memory for the next transaction |
-//! | `aggregate` | derived tables: rollups, counts and task assignments |
-//! | `search`, `retention` | queries as SQL, restricted to the caller's rights; expiry and deletion |
+//! | `aggregate` | derived tables: rollups, counts, task assignments and document references |
+//! | `search`, `retention` | queries as SQL, restricted to the caller's rights; expiry, deletion and erasure |
 //! | `write` | folds records into a batch, and stores it |
 //! | `database` | the connections and transactions of one database |
 //! | `partition` | the state that one partition's indexer shares with its searches |
@@ -41,6 +41,7 @@ mod indexer;
 pub mod limits;
 mod packed;
 mod partition;
+mod pseudonym;
 mod radix;
 mod recovery;
 mod request;
@@ -54,19 +55,20 @@ mod view;
 mod write;
 
 pub use entity::{Access, Entity, Values, trace};
-pub use error::ViewError;
+pub use error::{ErasureError, ViewError};
 pub use files::settings::{limit_cache_memory, use_temporary_folder};
 pub use files::{VIEW_FOLDER, database_name, snapshot::Snapshot};
 pub use partition::report::{Phase, Progress, Report};
 pub use recovery::restored::{HistoryReplay, RestoredHistory, adopt_restored, stopped_snapshot};
 pub use request::{
-    Changed, Copied, Copying, FileQuery, Found, Placed, Problem, ProblemKind, Restricted,
-    SearchQuery, StatisticQuery, ViewQuery, ViewRequest, ViewResponse,
+    Changed, Copied, Copying, DocumentQuery, DocumentReference, FileQuery, Found, Placed, Problem,
+    ProblemKind, Restricted, SearchQuery, StatisticQuery, ViewQuery, ViewRequest, ViewResponse,
 };
 pub use retention::{History, clock::RetentionTime};
 pub use schema::coverage::{Coverage, Gap, Inventory};
 pub use statistic::{Group, Statistic};
 pub use view::completeness::{Completeness, MissingHistory};
 pub use view::config::{DatabaseLocation, FreeBytes, ViewConfig};
+pub use view::erasure::DeletedInstances;
 pub use view::{SpaceDemand, View, peers::PeerViews};
 pub use write::steps::definitions::VariableHistory;

@@ -228,6 +228,24 @@ pub(crate) const TERM_SAMPLES: usize = 8;
 /// Rows of an earlier schema that one backfill step counts or rolls up: tens of milliseconds.
 pub(crate) const ROWS_BACKFILLED: usize = 5_000;
 
+/// Variables that one step of a backfill or an erasure reads: about 10 ms.
+pub(crate) const VARIABLES_SCANNED: usize = if cfg!(test) { 7 } else { 100_000 };
+
+/// Variables, or names, that a maintenance pass reads to find unused names: half a millisecond. An erasure does the rest.
+pub(crate) const NAMES_CHECKED: usize = if cfg!(test) { 3 } else { 5_000 };
+
+/// Terms that one step of an erasure checks: about 10 ms.
+pub(crate) const TERMS_ERASED: usize = if cfg!(test) { 1_000 } else { 500_000 };
+
+/// Maintenance passes in which an erasure tries to empty the WAL: longer than a search takes.
+pub(crate) const WAL_ERASURE_ATTEMPTS: u32 = 30;
+
+/// Size of a database up to which its b-tree pages can be told from others by their first bytes: 128 GiB.
+pub(crate) const SCRUBBED_BYTES_MAX: u64 = 1 << 37;
+
+/// Blocks that one transaction of a salvage indexes: a few thousand rows.
+pub(crate) const BLOCKS_REINDEXED: usize = if cfg!(test) { 3 } else { 128 };
+
 /// Characters of a value in a search result. A request by key returns the whole value.
 pub(crate) const VALUE_CHARS_MAX: u32 = skep_protocol::limits::VALUE_PREVIEW_CHARS_MAX;
 

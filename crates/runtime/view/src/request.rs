@@ -20,7 +20,7 @@ pub struct ViewRequest {
     #[prost(uint64, tag = "1")]
     pub position: u64,
     /// The query.
-    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22")]
+    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22, 23")]
     pub question: Option<ViewQuery>,
 }
 
@@ -57,6 +57,9 @@ pub enum ViewQuery {
     /// Counts and durations of a process definition over a time range.
     #[prost(message, tag = "14")]
     Analytics(AnalyticsQuery),
+    /// What keeps some documents from being erased.
+    #[prost(message, tag = "23")]
+    Documents(DocumentQuery),
 }
 
 /// A query that returns only the rows that its caller may read.
@@ -66,7 +69,7 @@ pub struct Restricted {
     #[prost(message, required, tag = "1")]
     pub rights: Rights,
     /// A query that has an [`Access`] rule; any other is rejected.
-    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22")]
+    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22, 23")]
     pub question: Option<ViewQuery>,
     /// The username or client id.
     #[prost(string, tag = "4")]
@@ -86,6 +89,7 @@ impl ViewQuery {
             | Self::Count(_)
             | Self::Keys(_)
             | Self::Analytics(_)
+            | Self::Documents(_)
             | Self::Restricted(_) => true,
             Self::Copy(_) | Self::Changes(_) | Self::Inventory(()) | Self::Usage(_) => false,
         }
@@ -113,6 +117,7 @@ impl ViewQuery {
             | Self::Changes(_)
             | Self::Inventory(())
             | Self::Usage(_)
+            | Self::Documents(_)
             | Self::Restricted(_) => None,
         }
     }
@@ -181,6 +186,24 @@ skep_protocol::messages! {
         pub step_ms: i64 = 3,
     }
 
+    /// A query for the instances that still have some documents.
+    pub struct DocumentQuery {
+        /// The ids of the documents. The references to them are returned.
+        pub ids: Vec<String> = 1,
+        /// The instances that their metadata names. Those that exist are returned as keys.
+        pub instances: Vec<u64> = 2,
+    }
+
+    /// A reference to a document in a variable.
+    pub struct DocumentReference {
+        /// The document's id.
+        pub id: String = 1,
+        /// Its content hash; empty if the reference has none.
+        pub hash: String = 2,
+        /// The tenant of the instance.
+        pub tenant: String = 3,
+    }
+
     /// The response to a [`ViewRequest`].
     pub struct ViewResponse {
         /// For a search: the first rows.
@@ -213,6 +236,8 @@ skep_protocol::messages! {
         pub is_stale: bool = 24,
         /// For analytics; `None` if the definition is unknown, or not readable for the caller.
         pub analytics: Option<Box<Analytics>> = 14,
+        /// For documents: the distinct references of existing instances.
+        pub references: Vec<DocumentReference> = 25,
     }
 
     /// The changes after a position.
@@ -261,6 +286,7 @@ impl ViewResponse {
             | ViewError::Unconfirmed(_)
             | ViewError::Overloaded
             | ViewError::Backfilling
+            | ViewError::UnindexedDocuments
             | ViewError::NoSpace
             | ViewError::Unreadable
             | ViewError::Unrecoverable { .. }

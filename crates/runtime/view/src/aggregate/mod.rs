@@ -3,6 +3,7 @@
 
 pub(crate) mod bodies;
 pub(crate) mod delta;
+pub(crate) mod documents;
 pub(crate) mod job_assignments;
 pub(crate) mod rollups;
 pub(crate) mod states;

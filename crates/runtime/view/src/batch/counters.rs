@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use rusqlite::{Connection, OptionalExtension, ToSql, Transaction};
 use skep_protocol::Key;
 
+use crate::pseudonym;
 use crate::schema::MINUTE_MS;
 use crate::schema::row::{self, Id};
 
@@ -132,6 +133,11 @@ impl Counters {
         self.variable_names.entry(definition).or_default()
     }
 
+    /// The names of the variables that were created.
+    pub(crate) fn all_variable_names(&self) -> impl Iterator<Item = &str> {
+        self.variable_names.values().flat_map(|it| &it.in_order).map(String::as_str)
+    }
+
     /// Drops the counts of events. Seeding replays the state, so its events did not happen at their timestamps.
     pub(crate) fn clear_event_counts(&mut self) {
         self.jobs.clear();
@@ -140,7 +146,11 @@ impl Counters {
     }
 
     /// Adds the counts to those in the database.
-    pub(crate) fn write(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    pub(crate) fn write(
+        &self,
+        transaction: &Transaction<'_>,
+        uses_pseudonyms: bool,
+    ) -> rusqlite::Result<()> {
         let has_tenants = has_tenants(transaction)?;
         // `None` is the default tenant.
         let tenant_of = |sql: &str, key: Key| -> rusqlite::Result<Option<String>> {
@@ -188,7 +198,10 @@ impl Counters {
             *usage.entry((*minute, *kind as u8, user, tenant)).or_default() += count;
         }
         for ((minute, kind, user, tenant), count) in &usage {
-            let values = rusqlite::params![minute, kind, user, count];
+            let is_named = *kind == UsageKind::Assignee as u8;
+            let pseudonym = (uses_pseudonyms && is_named).then(|| pseudonym::of(user));
+            let name = pseudonym.as_deref().unwrap_or(user);
+            let values = rusqlite::params![minute, kind, name, count];
             add(transaction, "usage", values, tenant.as_ref(), "count = count + excluded.count")?;
         }
         let names: Vec<(&Key, &String)> = self

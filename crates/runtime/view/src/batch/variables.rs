@@ -120,6 +120,11 @@ impl Variables {
         self.rows.iter().map(|row| self.read(row))
     }
 
+    /// Whether a name or a value may contain this text.
+    pub(crate) fn may_contain(&self, text: &str) -> bool {
+        memchr::memmem::find(&self.texts, text.as_bytes()).is_some()
+    }
+
     /// Like [`Self::iter`], for one instance among the first `count` variables.
     pub(crate) fn of_instance(
         &self,

@@ -9,6 +9,7 @@ use rusqlite::{Connection, Error};
 use skep_search::{Cell, Condition};
 
 use crate::entity::{add_word, cause};
+use crate::pseudonym;
 use crate::term;
 
 /// Registers the functions on a connection.
@@ -25,6 +26,9 @@ pub(crate) fn add(connection: &Connection) -> rusqlite::Result<()> {
     connection.create_scalar_function("has_keyword", -1, flags, has_keyword)?;
     connection.create_scalar_function("has_keyword_in_json", 2, flags, has_keyword_in_json)?;
     connection.create_scalar_function("is_match", 3, flags, is_match)?;
+    connection.create_scalar_function("pseudonym", 1, flags, |it| {
+        Ok(pseudonym::of(&it.get::<String>(0)?))
+    })?;
     connection.create_scalar_function("meets", 2, flags, meets)
 }
 

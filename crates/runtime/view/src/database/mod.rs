@@ -14,7 +14,7 @@ use rusqlite::{Connection, OpenFlags, Transaction};
 use skep_protocol::FeatureLevel;
 use tokio::time::Instant;
 
-use crate::aggregate::{bodies, job_assignments, rollups};
+use crate::aggregate::{bodies, documents, job_assignments, rollups};
 use crate::batch::{Batch, Watermark};
 use crate::error::ViewError;
 use crate::files::snapshot::Snapshot;
@@ -24,6 +24,7 @@ use crate::limits::{
     VACUUM_PAGES, WAL_BYTES_KEPT, WAL_CHECKPOINT_PAGES,
 };
 use crate::packed;
+use crate::retention::erasure;
 use crate::schema::coverage::Coverage;
 use crate::schema::{self, indexes, rollback};
 use crate::search::caller::CatalogCache;
@@ -49,6 +50,8 @@ pub(crate) struct Database {
     packs_rows: AtomicBool,
     /// A search or a snapshot has read a damaged or unreadable page.
     is_damaged: Arc<AtomicBool>,
+    /// Freed pages keep their content; see [`Self::stop_zeroing`]. Changed only while `writer` is locked.
+    keeps_freed_pages: AtomicBool,
     /// See [`Self::take_swept`].
     swept: AtomicUsize,
     pub(crate) catalog: CatalogCache,
@@ -95,6 +98,7 @@ impl Database {
         }
         connection.pragma_update(None, "journal_mode", "WAL")?;
         connection.pragma_update(None, "synchronous", "NORMAL")?;
+        connection.pragma_update(None, "secure_delete", true)?;
         connection.pragma_update(None, "wal_autocheckpoint", WAL_CHECKPOINT_PAGES)?;
         connection.pragma_update(None, "journal_size_limit", WAL_BYTES_KEPT)?;
         connection.pragma_update(None, "cache_size", -CACHE_KIB)?;
@@ -169,8 +173,12 @@ impl Database {
 
     /// Packs new rows from now on: releases below feature level 4 refuse the database afterwards.
     pub(crate) fn start_packing(&self) -> Result<(), ViewError> {
-        let connection = self.writer()?;
-        connection.pragma_update(None, "user_version", schema::PACKED_VERSION)?;
+        let mut connection = self.writer()?;
+        let transaction = connection.transaction()?;
+        transaction.pragma_update(None, "user_version", schema::PACKED_VERSION)?;
+        erasure::start(&transaction)?;
+        documents::backfill(&transaction)?;
+        transaction.commit()?;
         self.packs_rows.store(true, Ordering::Relaxed);
         Ok(())
     }
@@ -228,6 +236,9 @@ impl Database {
 
     /// Writes a batch and its log position in one transaction.
     pub(crate) fn write(&self, batch: &Batch, written: Watermark) -> Result<(), ViewError> {
+        if batch.is_purge {
+            self.stop_zeroing(&*self.writer()?)?;
+        }
         let format =
             || Format { allows_rollback: self.allows_rollback(), packs_rows: self.packs_rows() };
         let swept = self.transact(|it| store::write(it, batch, written, format()))?;
@@ -249,11 +260,33 @@ impl Database {
         change: impl FnOnce(&Transaction<'_>) -> rusqlite::Result<T>,
     ) -> Result<T, ViewError> {
         let mut connection = self.writer()?;
-        let transaction = connection.transaction()?;
-        let done = change(&transaction)?;
-        rollups::subtract_deleted(&transaction)?;
-        transaction.commit()?;
-        Ok(done)
+        let run = || {
+            let transaction = connection.transaction()?;
+            let done = change(&transaction)?;
+            rollups::subtract_deleted(&transaction)?;
+            if self.keeps_freed_pages.load(Ordering::Relaxed) {
+                erasure::note_unscrubbed(&transaction)?;
+            }
+            transaction.commit().map(|()| done)
+        };
+        let result = run().map_err(ViewError::from);
+        if result.as_ref().is_err_and(ViewError::is_no_space) {
+            self.stop_zeroing(&connection)?;
+        }
+        result
+    }
+
+    /// Zeroed pages pass through the WAL, which is too much for a purge or a full disk. The next erasure rewrites the
+    /// database instead.
+    fn stop_zeroing(&self, writer: &Connection) -> rusqlite::Result<()> {
+        self.keeps_freed_pages.store(true, Ordering::Relaxed);
+        writer.pragma_update(None, "secure_delete", false)
+    }
+
+    /// The size that a rewrite would have at most.
+    pub(crate) fn used_bytes(&self) -> Result<u64, ViewError> {
+        let sql = "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size";
+        Ok(self.writer()?.query_row(sql, [], |row| row.get(0))?)
     }
 
     /// Returns some free pages to the file system; false if there were none.
@@ -296,6 +329,17 @@ impl Database {
     /// Checkpoints the WAL, which makes all writes durable; false if readers block a part of it.
     pub(crate) fn flush_wal(&self) -> Result<bool, ViewError> {
         Ok(self.path.is_none() || truncate_wal(&*self.writer()?)?)
+    }
+
+    /// Removes the old versions of pages by emptying the WAL; false if readers keep some.
+    pub(crate) fn erase_wal(&self) -> Result<bool, ViewError> {
+        let connection = self.writer()?;
+        if self.path.is_some() && !(truncate_wal(&connection)? && self.wal_bytes() == 0) {
+            return Ok(false);
+        }
+        // Cached pages are not scrubbed, and would bring copies of deleted rows back to the WAL.
+        connection.execute_batch("PRAGMA shrink_memory")?;
+        Ok(true)
     }
 
     #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Adds page checksums to a database of an earlier release, by rewriting it into a file beside it.
+//! Rewrites a database into a file beside it, with page checksums and without deleted rows.
 
 use std::path::Path;
 use std::sync::Weak;
@@ -19,8 +19,10 @@ pub(crate) fn rewrite(database: &Path, wanted: Weak<()>) -> Result<StagedFile, V
     source
         .execute("VACUUM INTO CAST(? AS TEXT)", [staged.path().as_os_str().as_encoded_bytes()])?;
     let copy = Database::open(staged.path())?;
+    copy.transact(|it| it.execute("UPDATE erasure SET is_scrubbed = 1", []))?;
     // Free pages may never have been written, and would have no checksum.
     while copy.vacuum()? {}
+    copy.flush_wal()?;
     copy.snapshot()?.verify()?;
     Ok(staged)
 }

@@ -1,11 +1,12 @@
-//! Background maintenance, in small steps between writes: retention, eviction, compaction, backfills and indexes.
+//! Background maintenance, in small steps between writes: retention, erasure, eviction, compaction, backfills and indexes.
 
 use std::sync::Arc;
 
 use metrics::{Gauge, gauge};
 use tokio::time::Instant;
 
-use crate::aggregate::{rollups, states};
+use super::erasure::Erasure;
+use crate::aggregate::{documents, rollups, states};
 use crate::batch::Batch;
 use crate::error::ViewError;
 use crate::files::has_room;
@@ -14,7 +15,7 @@ use crate::limits::{
     MAINTENANCE_PAUSE, ROWS_BACKFILLED, ROWS_REMOVED_MIN, ROWS_WAITING_MAX, SPACE_LOW_BYTES,
     TERMS_COMPACTED_MIN, VACUUM_STEPS, WAL_BYTES_KEPT,
 };
-use crate::partition::Partition;
+use crate::partition::{ErasureReply, Partition};
 use crate::retention::clock::RetentionClock;
 use crate::retention::{History, Retention, deleted_definitions, deletion};
 use crate::schema::indexes;
@@ -37,6 +38,7 @@ pub(crate) struct Maintenance {
     has_removed: bool,
     cleaner: Cleaner,
     compactor: Compactor,
+    erasure: Erasure,
     /// All optional indexes exist.
     is_indexed: bool,
     /// The warning about eviction has been logged.
@@ -61,6 +63,7 @@ impl Maintenance {
             has_removed: false,
             cleaner: Cleaner::default(),
             compactor: Compactor::default(),
+            erasure: Erasure::default(),
             is_indexed: false,
             is_warned: false,
             incomplete: gauge!("skep_view_incomplete", "partition" => number.to_string()),
@@ -78,9 +81,21 @@ impl Maintenance {
         self.is_indexed
     }
 
+    /// Begins an erasure with the next pass.
+    pub(crate) fn erase(&mut self, reply: ErasureReply) {
+        self.erasure.begin(reply);
+        self.due = Instant::now();
+    }
+
+    /// Abandons an erasure, because seeding adds variables that its scan would miss.
+    pub(crate) fn abandon_erasure(&mut self) {
+        self.erasure = Erasure::default();
+    }
+
     /// Accounts for a written batch.
     pub(crate) fn written(&mut self, batch: &Batch) {
         self.due = self.due.min(Instant::now() + MAINTENANCE_PAUSE);
+        self.erasure.written(batch);
         self.rows_written += batch.len();
         self.instances_written += batch.process_instances.len();
         // Searches wait for a pass, so it removes about one large batch at a time.
@@ -104,6 +119,7 @@ impl Maintenance {
             // Maintenance that finds no room must not keep the log from being read.
             Err(error) if error.is_no_space() => {
                 self.retention = Retention::new(self.view.config().history.clone());
+                self.abandon_erasure();
                 self.view.release_ballast()
             }
             done => done?,
@@ -127,6 +143,13 @@ impl Maintenance {
         let instances_max = INSTANCES_EXPIRED_MIN + std::mem::take(&mut self.instances_written);
         let partition = self.partition.clone();
         let database = &partition.database;
+        // An instance must not expire before its documents are known.
+        let is_scanning = database
+            .transact(|it| documents::backfill(it))
+            .or_else(|error| if error.is_no_space() { Ok(false) } else { Err(error) })?;
+        if is_scanning && self.view.config().erases_documents {
+            return Ok(true);
+        }
         let is_deleting = database.transact(|it| deleted_definitions::resume(it, instances_max))?;
         let (is_expiring, removed) = database.transact(|transaction| {
             let Some(now) = self.clock.now(transaction)? else {
@@ -144,6 +167,7 @@ impl Maintenance {
         database.transact(|it| self.cleaner.run(it, removed + database.take_swept()))?;
         let is_removing = is_deleting || is_expiring || removed >= rows_max;
         let is_freeing = self.free_space(is_removing)?;
+        let is_erasing = self.erasure.step(database, is_removing)?;
         let is_compacting = self.view.free_bytes() >= SPACE_LOW_BYTES
             && database.transact(|it| self.compactor.run(it, TERMS_COMPACTED_MIN + rows_max))?;
         if database.wal_bytes() > WAL_BYTES_KEPT {
@@ -154,7 +178,7 @@ impl Maintenance {
         if !is_counting {
             self.add_index()?;
         }
-        Ok(is_counting || is_removing || is_freeing || is_compacting)
+        Ok(is_counting || is_removing || is_freeing || is_compacting || is_erasing || is_scanning)
     }
 
     /// Adds one missing index, when the disk has room for it, its WAL and its sorting.

@@ -1,5 +1,7 @@
 //! The indexer: reads the committed log of one partition, folds it into batches, writes them, and acknowledges the log.
 
+mod erasure;
+mod format;
 mod lag;
 mod maintenance;
 mod reader;
@@ -19,10 +21,9 @@ use self::lag::Lag;
 use self::maintenance::Maintenance;
 use crate::batch::changes::Touched;
 use crate::batch::{Batch, Watermark};
-use crate::blocking;
-use crate::database::{Replacement, upgrade};
+use crate::database::Replacement;
 use crate::error::ViewError;
-use crate::files::{StagedFile, UPGRADED, has_room};
+use crate::files::{StagedFile, UPGRADED};
 use crate::limits::{
     ACKNOWLEDGE_PAUSE, BYTES_WAITING_MAX, LINGER, LINGER_BYTES_MAX, LINGER_DEFERRED,
     RECORD_BYTES_MIN, ROWS_DEFERRED_MAX, ROWS_DEFERRED_MIN, ROWS_WAITING_MAX, SPACE_TIGHT_BYTES,
@@ -33,6 +34,7 @@ use crate::partition::sources::Sources;
 use crate::recovery::fetcher::{FetchError, Fetcher};
 use crate::recovery::repair::{Donor, Repair};
 use crate::recovery::{audit, seeding};
+use crate::retention::erasure::set_erases_documents;
 use crate::schema::coverage::Gap;
 use crate::view::View;
 use crate::write::fold::{fold, fold_siblings, is_relevant};
@@ -71,7 +73,7 @@ pub(crate) struct Indexer<'a> {
     /// When the last entries were read and applied.
     read_at: Instant,
     repair: Task<(Repair, Donor)>,
-    /// The database has no checksums, and no attempt to add them was made yet.
+    /// The database has no checksums, and no attempt to add them was made yet; or an erasure needs it rewritten.
     needs_upgrade: bool,
     /// While it runs nothing is acknowledged: the rewritten database continues at an earlier position.
     upgrade: Option<Task<Result<StagedFile, ViewError>>>,
@@ -96,6 +98,9 @@ impl<'a> Indexer<'a> {
         let place = Place { next: next_entry, position };
         let lag = Lag::new(partition.clone());
         let maintenance = Maintenance::new(partition.clone(), view)?;
+        partition
+            .database
+            .transact(|it| set_erases_documents(it, view.config().erases_documents))?;
         Ok(Self {
             repair: start_repair(view, &partition)?,
             needs_upgrade: !view.is_in_memory() && !partition.database.has_checksums,
@@ -134,6 +139,8 @@ impl<'a> Indexer<'a> {
             if self.is_due() {
                 self.write()?;
             }
+            let request = self.partition.erasure.lock().take();
+            request.map_or(Ok(()), |reply| self.begin_erasure(reply))?;
             let pause = if self.is_deferred { WRITE_PAUSE_DEFERRED } else { knob!(WRITE_PAUSE) };
             let write_at = self.since.map_or_else(never, |since| since + pause);
             let acknowledge_at = match self.acknowledged {
@@ -170,6 +177,10 @@ impl<'a> Indexer<'a> {
                 return Ok(end);
             }
             self.measure_backlog();
+            if self.feed.committed() > self.place {
+                // While the log always has entries nothing here waits, and the runtime would not advance its timers.
+                tokio::task::yield_now().await;
+            }
         }
         self.acknowledge()?;
         Ok(End::Feed)
@@ -198,36 +209,8 @@ impl<'a> Indexer<'a> {
             // An idle partition keeps no buffers.
             self.batch = Batch::default();
         }
-        let free = self.view.free_bytes();
-        self.is_space_tight = free < SPACE_TIGHT_BYTES;
-        let database = &self.partition.database;
-        if database.allows_rollback() && self.view.feature_level() > FeatureLevel::V1 {
-            match database.end_rollback() {
-                // It must not keep the log from being read; the next maintenance tries again.
-                Err(error) if error.is_no_space() => {}
-                ended => ended?,
-            }
-        }
-        if self.needs_upgrade
-            && !database.allows_rollback()
-            && has_room(free, self.partition.database.bytes())
-            && let Some(path) = self.view.path(self.partition.number)
-        {
-            tracing::info!(partition = self.partition.number, "adding checksums to the view");
-            self.needs_upgrade = false;
-            let rewrite = blocking::run_cancellable(move |wanted| upgrade::rewrite(&path, wanted));
-            self.upgrade = Some(Box::pin(rewrite));
-        }
-        Ok(())
-    }
-
-    fn upgraded(&mut self, staged: Result<StagedFile, ViewError>) -> Option<End> {
-        self.upgrade = None;
-        let partition = self.partition.number;
-        let staged = staged.inspect_err(|reason| {
-            tracing::warn!(partition, %reason, "the view stays without checksums until the next start");
-        });
-        Some(End::Replaced(Replacement::File(staged.ok()?)))
+        self.is_space_tight = self.view.free_bytes() < SPACE_TIGHT_BYTES;
+        self.upgrade_format()
     }
 
     async fn handle_news(&mut self, news: News) -> Result<Option<End>, ViewError> {
@@ -342,6 +325,7 @@ impl<'a> Indexer<'a> {
         *self.partition.sources.lock() = Sources { at_gap, is_first_view, ..Sources::default() };
         self.partition.note_gap(true);
         self.upgrade = None;
+        self.maintenance.abandon_erasure();
         if let Some(peers) = self.view.peers() {
             let mut coverage = self.partition.coverage_with_gap(place.position)?;
             if self.partition.database.since()?.is_none() {
@@ -421,14 +405,7 @@ impl<'a> Indexer<'a> {
             return Ok(());
         }
         self.view.release_snapshots(&self.partition);
-        // Not when the database is opened: a broker with a new disk knows the cluster's level only once it has entries.
-        let database = &self.partition.database;
-        if !database.packs_rows()
-            && !database.allows_rollback()
-            && self.view.feature_level() >= FeatureLevel::V4
-        {
-            database.start_packing()?;
-        }
+        self.start_packing()?;
         let (batch, written) = self.take_batch();
         self.partition.write(&batch, written)?;
         self.batch = batch.recycled();

@@ -11,6 +11,7 @@ pub(crate) mod store;
 mod virtual_table;
 
 use rusqlite::Connection;
+use skep_protocol::Key;
 
 use self::block::Layout;
 use crate::entity::{ElementInstance, Job};
@@ -107,6 +108,24 @@ pub(crate) fn register(connection: &Connection) -> rusqlite::Result<()> {
         "CREATE TEMP VIEW new_variable AS {NEW_VARIABLES};
          CREATE TEMP VIEW all_variable AS {NEW_VARIABLES} UNION ALL SELECT * FROM old_variable"
     ))
+}
+
+/// Visits the key and these columns of up to `count` variables from a key on. Returns where to continue, if there may be more.
+pub(crate) fn scan_variables(
+    connection: &Connection,
+    columns: &str,
+    from: Key,
+    count: usize,
+    mut visit: impl FnMut(&rusqlite::Row<'_>) -> rusqlite::Result<()>,
+) -> rusqlite::Result<Option<Key>> {
+    let sql = format!("SELECT key, {columns} FROM all_variable WHERE key >= ? ORDER BY key");
+    let mut select = connection.prepare_cached(&sql)?;
+    let mut rows = select.query([from])?;
+    for _ in 0..count {
+        let Some(row) = rows.next()? else { return Ok(None) };
+        visit(row)?;
+    }
+    rows.next()?.map(|row| row.get(0)).transpose()
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use rusqlite::Connection;
 use skep_env::watch;
 use skep_protocol::PartitionId;
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use self::report::{Phase, Progress, Report};
@@ -20,7 +21,7 @@ use self::sources::Sources;
 use crate::batch::changes::Changes;
 use crate::batch::{Batch, Watermark};
 use crate::database::Database;
-use crate::error::ViewError;
+use crate::error::{ErasureError, ViewError};
 use crate::files::snapshot::Snapshot;
 use crate::limits::{
     SEARCH_TIME_MAX, SEARCHED_LATELY, SNAPSHOT_KEPT, STALL_TIMEOUT, WAL_BYTES_KEPT,
@@ -28,7 +29,7 @@ use crate::limits::{
 use crate::request::{Copying, ViewQuery, ViewRequest, ViewResponse};
 use crate::schema::coverage::{Coverage, Gap, Inventory};
 use crate::search::caller::Caller;
-use crate::search::{self, analytics, count};
+use crate::search::{self, analytics, count, documents};
 
 /// An open database with its position, coverage and pending requests.
 #[derive(Debug, Default)]
@@ -71,7 +72,12 @@ pub(crate) struct Partition {
     sender: SnapshotSender,
     /// The change feed for the console.
     pub(crate) changes: Changes,
+    /// A request for an erasure, until the indexer takes it.
+    pub(crate) erasure: Mutex<Option<ErasureReply>>,
 }
+
+/// Receives the result of an erasure.
+pub(crate) type ErasureReply = oneshot::Sender<Result<(), ErasureError>>;
 
 /// A snapshot as of a checkpoint, until the backup takes it.
 #[derive(Debug)]
@@ -356,6 +362,14 @@ impl Partition {
         });
     }
 
+    /// Asks the indexer to erase what has been deleted.
+    pub(crate) fn request_erasure(&self) -> oneshot::Receiver<Result<(), ErasureError>> {
+        let (reply, result) = oneshot::channel();
+        *self.erasure.lock() = Some(reply);
+        self.wanted.send_if_modified(|_| true);
+        result
+    }
+
     /// Waits until the view is searchable up to a position.
     pub(crate) async fn wait_for(&self, position: u64, timeout: Duration) -> Result<(), ViewError> {
         let has = |written: &Option<u64>| written.is_some_and(|written| written >= position);
@@ -432,6 +446,11 @@ impl Partition {
                 let changed = self.changes.since(*position, connection)?;
                 Ok(ViewResponse { changed: Some(changed), ..ViewResponse::default() })
             }
+            // A replica that does not respond may have the instances of the gap.
+            Some(ViewQuery::Documents(_)) if self.has_unconfirmed_gaps() => {
+                Err(ViewError::Unconfirmed(self.number))
+            }
+            Some(ViewQuery::Documents(query)) => documents::run(connection, query),
             Some(ViewQuery::Usage(minute)) => count::usage(connection, *minute),
             // These do not read the database.
             Some(ViewQuery::Copy(_) | ViewQuery::Inventory(())) | None => Err(ViewError::Unknown),

@@ -22,11 +22,13 @@ pub(crate) fn finish(database: &Database) -> Result<(), ViewError> {
 pub(crate) fn includes(copy: &Database, local: &Database) -> Result<bool, ViewError> {
     let since = copy.since()?;
     let compare = |copy: &Connection, local: &Connection| {
+        // Not by assignee: only one of them may have pseudonyms.
         let mut counted = copy.prepare(
-            "SELECT 1 FROM usage WHERE minute = ? AND kind = ? AND name = ? AND count >= ?",
+            "SELECT 1 FROM usage WHERE minute = ? AND kind = ? GROUP BY kind HAVING sum(count) >= ?",
         )?;
-        let mut counts = local.prepare("SELECT minute, kind, name, count FROM usage")?;
-        for count in counts.query_map([], |row| <(i64, i64, String, i64)>::try_from(row))? {
+        let mut counts =
+            local.prepare("SELECT minute, kind, sum(count) FROM usage GROUP BY minute, kind")?;
+        for count in counts.query_map([], |row| <(i64, i64, i64)>::try_from(row))? {
             if !counted.exists(count?)? {
                 return Ok(false);
             }

@@ -11,7 +11,7 @@ use crate::database::{Database, open_reader};
 use crate::error::ViewError;
 use crate::files::{SALVAGING, StagedFile};
 use crate::limits::{
-    BLOCKS_CACHED_MAX, BYTES_WAITING_MAX, PROGRESS_HANDLER_STEPS, ROWS_WAITING_MAX,
+    BLOCKS_REINDEXED, BYTES_WAITING_MAX, PROGRESS_HANDLER_STEPS, ROWS_WAITING_MAX,
 };
 use crate::packed::{self, store::reindex};
 use crate::retention::deletion;
@@ -23,6 +23,8 @@ use crate::term;
 const DERIVED: &[&str] = &[
     "block_by_element",
     "body_count",
+    "document_reference",
+    "erasure",
     "job_assignment",
     "packed_by_instance",
     "rollup",
@@ -43,6 +45,7 @@ const RECOMPUTE: &str = "
         coalesce((SELECT max(id) FROM element_block), -1),
         coalesce((SELECT max(key) FROM incident), -1));
     UPDATE place SET counted_from = rolled_up_from;
+    UPDATE erasure SET unscanned_from = 0, sweeps = 1 + max(sweeps, coalesce((SELECT max(sweep) FROM deleted_instance), 0));
     INSERT INTO variable_span SELECT scope, 0, key, 0 FROM new_variable;
     INSERT INTO variable_span SELECT instance, 1, key, 0 FROM new_variable WHERE scope != instance;";
 
@@ -78,8 +81,7 @@ pub(crate) fn run(
     }
     let mut lossy_tables = Vec::new();
     for (table, has_rowid) in target.transact(|it| tables(it))? {
-        // Below schema 6 they are empty, or missing.
-        let is_unused = !target.packs_rows() && packed::TABLES.iter().any(|it| it.blocks == table);
+        let is_unused = !target.packs_rows() && schema::PACKED_VERSION_TABLES.contains(&&*table);
         if !is_unused && !copy_table(&source, &target, &table, has_rowid)? {
             lossy_tables.push(table);
         }
@@ -97,7 +99,7 @@ pub(crate) fn run(
         for table in packed::TABLES {
             let mut after = Some(0);
             while let Some(id) = after {
-                after = target.transact(|it| reindex(it, table, id, BLOCKS_CACHED_MAX))?;
+                after = target.transact(|it| reindex(it, table, id, BLOCKS_REINDEXED))?;
             }
         }
     }

@@ -12,6 +12,7 @@ mod variables;
 use rusqlite::Transaction;
 use skep_protocol::Key;
 
+use super::erasure;
 use crate::entity::state::DefinitionState;
 use crate::limits::INSTANCES_SWEPT_AT_ONCE;
 
@@ -181,6 +182,7 @@ fn sweep_range(
     if removed >= rows_max {
         return Ok(removed);
     }
+    erasure::note_sweep(transaction, (first, last))?;
     let done = "DELETE FROM doomed WHERE instance BETWEEN ? AND ?";
     Ok(removed + transaction.prepare_cached(done)?.execute([first, last])?)
 }
@@ -275,6 +277,9 @@ mod tests {
         "tenant_usage",
         "definition_tenant",
         "variable_name",
+        "erasure",
+        "document_reference",
+        "deleted_instance",
     ];
 
     #[test]

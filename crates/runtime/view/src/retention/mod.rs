@@ -1,8 +1,10 @@
 //! Retention of ended instances: a default period, with overrides by tenant and by process.
 
+pub(crate) mod census;
 pub(crate) mod clock;
 pub(crate) mod deleted_definitions;
 pub(crate) mod deletion;
+pub(crate) mod erasure;
 pub(crate) mod purge;
 
 use std::collections::{BTreeMap, BTreeSet};

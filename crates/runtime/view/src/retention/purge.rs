@@ -1,17 +1,20 @@
-//! A purge empties the database. Only the position in the log stays.
+//! A purge empties the database. Only the position in the log stays, and what an erasure has yet to do.
 
 use rusqlite::Transaction;
 
+use super::erasure;
 use crate::schema::coverage::{Coverage, Gap};
 
 /// Deletes all history, and the record of gaps in it.
 pub(crate) fn clear(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    transaction.execute("INSERT OR IGNORE INTO doomed SELECT key FROM process_instance", [])?;
+    erasure::note_sweep(transaction, (0, i64::MAX.cast_unsigned()))?;
     // No key is above it, so the triggers of the rollups have nothing to subtract.
     transaction.execute("UPDATE place SET rolled_up_from = ?", [i64::MAX])?;
     // Tables with delete triggers go last, when their triggers have nothing left to update.
     let mut tables = transaction.prepare(
         "SELECT name FROM sqlite_schema t WHERE type = 'table' AND name NOT IN ('place', 'rollback_window')
-         AND name NOT GLOB 'sqlite_*'
+         AND name NOT IN ('erasure', 'document_reference', 'deleted_instance') AND name NOT GLOB 'sqlite_*'
          ORDER BY EXISTS (SELECT 1 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = t.name), name",
     )?;
     let tables = tables.query_map([], |row| row.get(0))?;

@@ -25,6 +25,9 @@ const STEPS: &[&str] = &[
 /// so it has no migration, and a database gets it only at feature level 4.
 pub(crate) const PACKED_VERSION: i64 = 6;
 
+const _: () =
+    assert!(STEPS.len() < PACKED_VERSION as usize, "the next migration has to skip that version");
+
 /// Additions without a version, each with a table or index that it creates. Earlier releases ignore them and
 /// keep writing, so a rollback stays possible; each has to cope with rows that were written without it.
 const EXTENSIONS: &[(&str, &str)] = &[
@@ -38,6 +41,17 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("imported_key", include_str!("imports.sql")),
     ("late_business_id", include_str!("late_business_ids.sql")),
     ("variable_block", include_str!("blocks.sql")),
+    ("erasure", include_str!("erasure.sql")),
+];
+
+/// The tables that only a database of [`PACKED_VERSION`] is sure to have. Below it they are empty, or missing.
+pub(crate) const PACKED_VERSION_TABLES: &[&str] = &[
+    "deleted_instance",
+    "document_reference",
+    "element_block",
+    "erasure",
+    "job_block",
+    "variable_block",
 ];
 
 /// The version of a database; 0 for an empty one.

@@ -3,6 +3,7 @@
 pub(crate) mod analytics;
 pub(crate) mod caller;
 pub(crate) mod count;
+pub(crate) mod documents;
 mod filter;
 mod result;
 

@@ -28,10 +28,7 @@ impl Cleaner {
         let mut next = transaction
             .prepare_cached("SELECT id, terms FROM term_page WHERE id > ? ORDER BY id LIMIT 1")?;
         while self.budget > 0 {
-            let decode = |row: &rusqlite::Row<'_>| {
-                Ok((row.get(0)?, page::read(row.get_ref(1)?.as_blob()?).collect::<Vec<_>>()))
-            };
-            let Some((id, terms)) = next.query_row([self.after], decode).optional()? else {
+            let Some((id, terms)) = next.query_row([self.after], page::decode).optional()? else {
                 *self = Self::default();
                 break;
             };
@@ -58,7 +55,10 @@ fn is_half_stale(transaction: &Transaction<'_>, terms: &[Term]) -> rusqlite::Res
 
 /// The terms without those in gaps of `new_variable`. One lookup finds the end of a gap, and the search gallops over live
 /// variables, so some stale terms may stay for a later pass.
-fn live(transaction: &Transaction<'_>, mut terms: Vec<Term>) -> rusqlite::Result<Vec<Term>> {
+pub(super) fn live(
+    transaction: &Transaction<'_>,
+    mut terms: Vec<Term>,
+) -> rusqlite::Result<Vec<Term>> {
     let mut keys: Vec<Key> = terms.iter().map(|(_, key)| *key).collect();
     keys.sort_unstable();
     let mut next = transaction
@@ -83,7 +83,11 @@ fn live(transaction: &Transaction<'_>, mut terms: Vec<Term>) -> rusqlite::Result
     Ok(terms)
 }
 
-fn rewrite(transaction: &Transaction<'_>, id: i64, terms: &[Term]) -> rusqlite::Result<()> {
+pub(super) fn rewrite(
+    transaction: &Transaction<'_>,
+    id: i64,
+    terms: &[Term],
+) -> rusqlite::Result<()> {
     if terms.is_empty() {
         transaction.prepare_cached("DELETE FROM term_page WHERE id = ?")?.execute([id])?;
         return delete_if_empty(transaction, id >> 32);

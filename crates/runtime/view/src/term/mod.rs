@@ -3,10 +3,11 @@
 //! A term is the checksum of a name and a value, with the variable's key. Each commit adds a sorted run of terms, and enough
 //! runs of one level are merged into one of the next. So each term is written a few times in long rows, where a b-tree index
 //! would dirty a page for each. [`compaction`] merges full runs once more, in steps; [`clean`] drops the terms of deleted
-//! variables.
+//! variables where that is worth it, and [`erase`] drops all of them.
 
 pub(crate) mod clean;
 pub(crate) mod compaction;
+pub(crate) mod erase;
 mod page;
 
 use page::read;

@@ -45,6 +45,11 @@ pub(super) fn read(mut page: &[u8]) -> impl Iterator<Item = Term> {
     })
 }
 
+/// Decodes a row of `term_page`.
+pub(super) fn decode(row: &rusqlite::Row<'_>) -> rusqlite::Result<(i64, Vec<Term>)> {
+    Ok((row.get(0)?, read(row.get_ref(1)?.as_blob()?).collect()))
+}
+
 /// The keys of a page that have one of these sorted checksums, as a JSON array; `None` if there are none.
 pub(crate) fn keys(page: &[u8], mut sums: &[u32]) -> Option<String> {
     let mut json = String::new();

@@ -33,6 +33,8 @@ pub struct ViewConfig {
     pub time: RetentionTime,
     /// Whether ended instances are evicted early when the disk is nearly full.
     pub forgets_when_full: bool,
+    /// Whether deleted instances are kept track of until their documents are erased.
+    pub erases_documents: bool,
     /// Measures the free space of the view's disk.
     pub free_bytes: FreeBytes,
 }
@@ -58,6 +60,7 @@ impl ViewConfig {
             audit_retention: crate::limits::AUDIT_RETENTION_DEFAULT,
             time: RetentionTime::Log,
             forgets_when_full: false,
+            erases_documents: false,
             free_bytes,
         }
     }

@@ -2,6 +2,7 @@
 
 pub(crate) mod completeness;
 pub(crate) mod config;
+pub(crate) mod erasure;
 mod lifecycle;
 pub(crate) mod peers;
 

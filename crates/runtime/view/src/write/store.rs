@@ -6,7 +6,7 @@ use rusqlite::{ToSql, Transaction};
 use skep_protocol::Key;
 
 use super::{agents, audit_entries, packing, steps, task_snapshot, tenants};
-use crate::aggregate::{bodies, job_assignments, rollups, states};
+use crate::aggregate::{bodies, documents, job_assignments, rollups, states};
 use crate::batch::{Batch, Watermark};
 use crate::entity::state::{SubscriptionKind, SubscriptionState};
 use crate::retention::{deleted_definitions, deletion, purge};
@@ -82,11 +82,14 @@ fn write_rows(
     tenants::write(transaction, batch)?;
     rows(transaction, &batch.audit_log)?;
     audit_entries::complete(transaction, &batch.audit_log)?;
-    batch.counters.write(transaction)?;
+    batch.counters.write(transaction, packs_rows)?;
     write_elements(transaction, batch)?;
     task_snapshot::write(transaction, &batch.ended_tasks, &batch.variables)?;
     steps::store::write(transaction, batch, position)?;
     batch.variables.write(transaction, packs_rows)?;
+    if packs_rows {
+        documents::write(transaction, &batch.variables)?;
+    }
     write_troubles(transaction, batch)?;
     for evaluation in &batch.deleted_evaluations {
         deletion::delete_evaluation(transaction, *evaluation)?;

@@ -8,6 +8,7 @@
 //! the WAL ([`seal_for_wal`]), and the database accepts either.
 
 mod buffers;
+mod scrub;
 mod vfs;
 
 pub(crate) use vfs::{open, read_page, request_checksums, set_temporary_folder};

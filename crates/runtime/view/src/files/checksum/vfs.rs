@@ -1,4 +1,4 @@
-//! The SQLite VFS shim that writes and verifies page checksums.
+//! The SQLite VFS shim that writes and verifies page checksums, and [`scrub`]s pages.
 //!
 //! It also coalesces writes, but only where a later call must follow that flushes them and can report a failure:
 //!
@@ -25,6 +25,7 @@ use rusqlite::{Connection, OpenFlags};
 use skep_env::{IncrementalSync, simulation};
 
 use super::buffers::{FrameHeaders, IoResult, WriteBuffer};
+use super::scrub::scrub;
 use super::{
     FRAME_HEADER_BYTES, RESERVED_BYTES, is_enabled, is_frame_intact, is_sealed, seal, seal_for_wal,
 };
@@ -130,6 +131,8 @@ struct File {
     is_writable: bool,
     /// Database: its header announces checksums.
     has_checksums: bool,
+    /// Database: the largest size that this connection knows it to have had.
+    bytes: u64,
     /// Database: SQLite has opened its WAL.
     has_wal: bool,
     /// WAL: the offset after the frame header that was written last.
@@ -190,6 +193,7 @@ unsafe extern "C" fn open_file(
                 base: sqlite3_file { pMethods: &raw const METHODS },
                 is_wal,
                 has_checksums: size == 0,
+                bytes: size.cast_unsigned(),
                 has_wal: false,
                 is_writable: flags & ffi::SQLITE_OPEN_READWRITE != 0,
                 header_end: 0,
@@ -355,7 +359,16 @@ unsafe extern "C" fn write(
     let has_checksums =
         if state.is_wal { unsafe { (*state.database).has_checksums } } else { state.has_checksums };
     let page_offset = state.page_offset(at, bytes).filter(|_| has_checksums);
-    let seal = if state.is_wal { seal_for_wal } else { seal };
+    state.bytes = state.bytes.max(at + bytes.len() as u64);
+    let (is_wal, file_bytes) = (state.is_wal, state.bytes);
+    // A frame's checksum covers its page, so only the database file gets scrubbed ones.
+    let seal = |page: &mut [u8], offset| {
+        if is_wal {
+            return seal_for_wal(page, offset);
+        }
+        scrub(page, offset, file_bytes);
+        seal(page, offset);
+    };
     // SAFETY: the file is open, and `write_through` does not use the buffer.
     let written = unsafe {
         if is_buffered {

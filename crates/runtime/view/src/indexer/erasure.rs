@@ -1,0 +1,216 @@
+//! Removes what outlives deleted instances, in steps of the maintenance (ADR 75). Unused names of variables go all the time,
+//! slowly. An erasure finishes that at once, and continues with the terms and the WAL.
+
+use crate::batch::Batch;
+use crate::database::Database;
+use crate::error::{ErasureError, ViewError};
+use crate::limits::{NAMES_CHECKED, VARIABLES_SCANNED, WAL_ERASURE_ATTEMPTS};
+use crate::partition::ErasureReply;
+use crate::retention::census::{Census, CensusStep};
+use crate::retention::erasure::{ErasureState, note_erased};
+use crate::term::erase::{Eraser, KeySet};
+
+/// The progress of one partition.
+#[derive(Default)]
+pub(super) struct Erasure {
+    census: Option<Census>,
+    /// The sweeps before the last census began.
+    sweeps: u64,
+    request: Option<(ErasureReply, Stage)>,
+}
+
+enum Stage {
+    /// It waits until retention has removed all that is due.
+    Rows,
+    Names,
+    Terms(Eraser),
+    /// With the attempts that are left.
+    Wal(u32),
+}
+
+impl Erasure {
+    pub(super) fn begin(&mut self, reply: ErasureReply) {
+        self.request = Some((reply, Stage::Rows));
+    }
+
+    /// Accounts for a written batch.
+    pub(super) fn written(&mut self, batch: &Batch) {
+        self.census.iter_mut().for_each(|it| it.written(batch));
+    }
+
+    /// Runs one step. True when the next should follow soon.
+    pub(super) fn step(
+        &mut self,
+        database: &Database,
+        is_removing: bool,
+    ) -> Result<bool, ViewError> {
+        let result = match self.request.take() {
+            Some((reply, stage)) => self.erase(database, reply, stage, is_removing),
+            None => self.drop_unused_names(database),
+        };
+        // A transaction may have failed after the census has moved on.
+        result.inspect_err(|_| *self = Self::default())
+    }
+
+    fn drop_unused_names(&mut self, database: &Database) -> Result<bool, ViewError> {
+        let step = database.transact(|it| {
+            if self.census.is_none()
+                && let Some(state) = ErasureState::load(it)?
+                && state.sweeps > state.erased.max(self.sweeps)
+            {
+                (self.census, self.sweeps) = (Some(Census::begin(it, None)?), state.sweeps);
+            }
+            self.census.as_mut().map(|census| census.step(it, NAMES_CHECKED)).transpose()
+        })?;
+        if step == Some(CensusStep::Finished) {
+            self.census = None;
+        }
+        Ok(step == Some(CensusStep::Deleted))
+    }
+
+    fn erase(
+        &mut self,
+        database: &Database,
+        reply: ErasureReply,
+        stage: Stage,
+        is_removing: bool,
+    ) -> Result<bool, ViewError> {
+        let next = match stage {
+            Stage::Rows if is_removing => Stage::Rows,
+            Stage::Rows => database.transact(|it| {
+                let Some(state) = ErasureState::load(it)?.filter(|it| it.sweeps > it.erased) else {
+                    return Ok(Stage::Wal(WAL_ERASURE_ATTEMPTS));
+                };
+                self.census = Some(Census::begin(it, Some(KeySet::default()))?);
+                self.sweeps = state.sweeps;
+                Ok(Stage::Names)
+            })?,
+            Stage::Names => {
+                let Some(census) = &mut self.census else { return Ok(false) };
+                if database.transact(|it| census.step(it, VARIABLES_SCANNED))?
+                    != CensusStep::Finished
+                {
+                    Stage::Names
+                } else {
+                    let keys = census.take_keys();
+                    self.census = None;
+                    Stage::Terms(Eraser::new(keys))
+                }
+            }
+            Stage::Terms(mut eraser) => database.transact(|it| {
+                if eraser.step(it)? {
+                    return Ok(Stage::Terms(eraser));
+                }
+                note_erased(it, self.sweeps).map(|()| Stage::Wal(WAL_ERASURE_ATTEMPTS))
+            })?,
+            Stage::Wal(attempts) => match (database.erase_wal()?, attempts) {
+                (false, 1..) => Stage::Wal(attempts - 1),
+                (is_erased, _) => {
+                    drop(reply.send(if is_erased { Ok(()) } else { Err(ErasureError::WalInUse) }));
+                    return Ok(false);
+                }
+            },
+        };
+        self.request = Some((reply, next));
+        Ok(true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use rand::rngs::SmallRng;
+    use rand::{Rng, SeedableRng};
+    use skep_protocol::Key;
+    use tokio::sync::oneshot;
+
+    use super::*;
+    use crate::batch::Watermark;
+    use crate::batch::variables::Identity;
+    use crate::entity::ProcessInstance;
+    use crate::term::{term, variables_with};
+
+    /// Instances with a variable of a name of their own, and one with a common name.
+    fn write(database: &Database, erasure: &mut Erasure, added: &[Key], deleted: &[Key]) {
+        let mut batch = Batch { deleted: deleted.iter().copied().collect(), ..Batch::default() };
+        for &key in added {
+            *batch.process_instances.row(key) =
+                ProcessInstance { started: Some(1), ..Default::default() };
+            for (offset, name) in [(1, format!("of {key}")), (2, "common".to_owned())] {
+                let identity =
+                    Identity { key: key + offset, instance: key, scope: key, is_update: false };
+                batch.variables.add(identity, &name, |text| text.push_str(&key.to_string()));
+                batch.counters.variable_names(7).add(name.as_bytes());
+            }
+        }
+        erasure.written(&batch);
+        database
+            .write(&batch, Watermark { next_entry: 1, position: 1, is_seeding: false })
+            .unwrap();
+    }
+
+    /// Whether an instance's own name, and the term of its other variable, are stored.
+    fn traces(database: &Database, key: Key) -> (bool, bool) {
+        let sums = format!("[{}]", term("common", &key.to_string()).unwrap());
+        let traces = database.transact(|it| {
+            let mut name = it.prepare_cached("SELECT 1 FROM variable_name WHERE name = ?")?;
+            let mut term = it.prepare_cached(&variables_with("?1", false))?;
+            Ok((name.exists([format!("of {key}")])?, term.exists([sums])?))
+        });
+        traces.unwrap()
+    }
+
+    #[test]
+    fn exactly_the_names_and_terms_of_deleted_instances_go_while_others_are_written() {
+        for seed in 0..5 {
+            let (mut random, database) = (SmallRng::seed_from_u64(seed), Database::packing());
+            let (mut erasure, mut keys) = (Erasure::default(), (1..).map(|it| 3 * it));
+            let mut live = BTreeSet::new();
+            for round in 0..4 {
+                for _ in 0..random.random_range(1..20) {
+                    let added = Vec::from_iter(keys.by_ref().take(random.random_range(1..30)));
+                    write(&database, &mut erasure, &added, &[]);
+                    erasure.step(&database, false).unwrap();
+                    live.extend(added);
+                }
+                let newest = live.pop_last();
+                let deleted = live.extract_if(.., |_| random.random_ratio(round, 6));
+                let deleted = Vec::from_iter(deleted.chain(newest));
+                write(&database, &mut erasure, &[], &deleted);
+                let (reply, mut result) = oneshot::channel();
+                erasure.begin(reply);
+                while erasure.step(&database, false).unwrap() {
+                    let added = Vec::from_iter(keys.by_ref().take(random.random_range(0..3)));
+                    write(&database, &mut erasure, &added, &[]);
+                    live.extend(added);
+                }
+                result.try_recv().unwrap().unwrap();
+                assert!(
+                    deleted.iter().all(|it| traces(&database, *it) == (false, false)),
+                    "seed {seed}"
+                );
+                assert!(
+                    live.iter().all(|it| traces(&database, *it) == (true, true)),
+                    "seed {seed}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn unused_names_go_without_an_erasure() {
+        let (database, mut erasure) = (Database::packing(), Erasure::default());
+        let keys = Vec::from_iter((1..=20).map(|it| 3 * it));
+        write(&database, &mut erasure, &keys, &[]);
+        write(&database, &mut erasure, &[], &keys[1..]);
+        for _ in 0..10 {
+            erasure.step(&database, false).unwrap();
+        }
+        let names = "SELECT group_concat(name) FROM variable_name";
+        let names: String =
+            database.transact(|it| it.query_row(names, [], |row| row.get(0))).unwrap();
+        assert_eq!(names, "common,of 3");
+        assert!(erasure.census.is_none(), "no round begins without a deletion");
+    }
+}
