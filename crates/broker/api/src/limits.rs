@@ -33,3 +33,12 @@ pub(crate) const ZONE_NAME_BYTES_MAX: usize = 63;
 
 /// Time between two comparisons of a partition's replicas, unless operators set another.
 pub const STATE_CHECK_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Default time in which deleted data leaves a broker's files. An erasure reads all variables, so two a day are cheap.
+pub const ERASE_WITHIN: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// The least such time: an erasure has half of it, and waits for a checkpoint and for the positions of exporters.
+pub const ERASE_WITHIN_MIN: Duration = Duration::from_secs(10);
+
+/// The longest such time: what has to be erased is kept track of meanwhile.
+pub const ERASE_WITHIN_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);

@@ -23,7 +23,7 @@ use crate::limits;
 use crate::slots::Slots;
 
 /// Name of the folder, inside the data folder, that keeps the state of diverged replicas.
-const DIVERGED_FOLDER: &str = "diverged";
+pub(crate) const DIVERGED_FOLDER: &str = "diverged";
 
 /// An open, locked data folder.
 pub struct DataFolder {
@@ -186,15 +186,19 @@ impl DataFolder {
 
     /// Detaches the data of a stopped replica, durably, and purges its log; returns its folder.
     fn retire(&self, partition: PartitionId) -> std::io::Result<PathBuf> {
-        let slot = self.slots.slot(partition);
-        let stream = self.journal.stream(slot);
+        let (stream, home) = (self.stream(partition), self.home(partition));
         self.slots.next_generation(partition)?;
         // The data is unreachable from here on, so a crash only leaks its space.
         if let Some(last) = stream.last_index() {
             stream.purge_to(last);
         }
+        Ok(home)
+    }
+
+    /// The folder of a replica.
+    pub(crate) fn home(&self, partition: PartitionId) -> PathBuf {
         let usual = self.folder.join(format!("partition-{partition}"));
-        Ok(self.slots.folder(slot).unwrap_or(usual))
+        self.slots.folder(self.slots.slot(partition)).unwrap_or(usual)
     }
 
     /// Deletes the data of a replica that has stopped and was removed. After an error the data is still attached. A folder

@@ -4,6 +4,7 @@
 //! `switch` replaces a folder's content by that of an online restore.
 
 mod config;
+mod copies;
 mod folder;
 pub mod limits;
 mod slots;

@@ -47,7 +47,7 @@ pub fn staged_folder(data: &Path) -> PathBuf {
 }
 
 /// The entries of a folder; `None` if it does not exist.
-fn entries(disk: &dyn Disk, folder: &Path) -> io::Result<Option<Vec<String>>> {
+pub(crate) fn entries(disk: &dyn Disk, folder: &Path) -> io::Result<Option<Vec<String>>> {
     match disk.list(folder) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         listed => listed.map(Some),

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_backup::{BackupSettings, FolderStore};
-use skep_broker_api::limits::STATE_CHECK_INTERVAL;
+use skep_broker_api::limits::{ERASE_WITHIN, STATE_CHECK_INTERVAL};
 use skep_broker_api::{BackupStore, ClusterSettings, Timeouts, Zone};
 use skep_data_folder::{DataLocation, FolderConfig, OpenState};
+use skep_documents::Documents;
 use skep_engine::limits::RunawayLimits;
 use skep_env::Disk;
 use skep_feed::Readers;
@@ -46,6 +47,10 @@ pub struct BrokerConfig {
     pub timeouts: Timeouts,
     /// The interval at which the replicas of each led partition are compared; zero disables it.
     pub state_check_interval: Duration,
+    /// The time in which deleted and expired data leaves this broker's files.
+    pub erase_within: Duration,
+    /// The store from which the documents of that data are erased too. The view has to keep track of deletions for it.
+    pub erased_documents: Option<Documents>,
     /// This broker keeps the feature level from rising above this one. It never lowers it.
     pub max_feature_level: FeatureLevel,
     /// The `host:port` that the topology advertises to clients.
@@ -81,6 +86,8 @@ impl Default for BrokerConfig {
             zone: None,
             timeouts: Timeouts::default(),
             state_check_interval: STATE_CHECK_INTERVAL,
+            erase_within: ERASE_WITHIN,
+            erased_documents: None,
             max_feature_level: FeatureLevel::LATEST,
             client_address: String::new(),
             backup_dir: None,

@@ -25,6 +25,7 @@
 //! | `manage` | dispatches management requests to `backups`, `exporting`, `purge`, `force` or the coordinator |
 //! | `operate`, `pause`, `time` | operator commands for this node's replicas, and virtual time |
 //! | `readiness`, `outage`, `losses` | readiness and health (ADR 42) |
+//! | `erasure` | removes deleted data from all files, and its documents |
 //! | `report`, `gauges`, `inspection` | status reports, sampled metrics and state dumps |
 //! | `history`, `first_partition` | the views of removed replicas, and commands for partition 1 |
 //!
@@ -41,7 +42,7 @@ mod replica;
 mod rpc;
 
 pub use config::BrokerConfig;
-pub use node::{ExporterControl, RunningNode};
+pub use node::{ErasureStatus, ExporterControl, RunningNode};
 pub use skep_backup::{BackupSettings, LocalDocuments};
 pub use skep_data_folder::{DataLocation, OpenState, finish_switch};
 #[cfg(feature = "mutation")]

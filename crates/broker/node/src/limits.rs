@@ -99,3 +99,22 @@ pub(crate) const BROKEN_LINK_DELAY: std::time::Duration = std::time::Duration::f
 
 /// How long a search retries to get a confirmed commit position before its result is marked as stale: an election.
 pub(crate) const READ_INDEX_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Polls of an erasure in the time that it is allowed in all.
+pub(crate) const ERASURE_POLLS: u32 = 40;
+
+/// Longest pause between two of them. Each may cause a checkpoint, so it is their usual interval.
+pub(crate) const ERASURE_POLL_MAX: std::time::Duration =
+    std::time::Duration::from_millis(CHECKPOINT_INTERVAL_MS);
+
+/// Polls for which an erasure waits for a replica, before it goes on without it, and fails.
+pub(crate) const ERASURE_WAIT_POLLS: u32 = 10;
+
+/// Documents in one query for their references: at most some hundred KB.
+pub(crate) const DOCUMENTS_ERASED_AT_ONCE: usize = 500;
+
+/// Timeout of that query, which is that of a client's search.
+pub(crate) const DOCUMENT_QUERY_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(15);
+
+/// Views that are erased at a time. Each mostly waits between its steps, and holds a bit for each key of its history.
+pub(crate) const VIEWS_ERASED_AT_ONCE: usize = 8;

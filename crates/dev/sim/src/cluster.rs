@@ -47,6 +47,8 @@ pub struct ClusterConfig {
     pub timeouts: Timeouts,
     /// Time between two comparisons of replicas.
     pub state_check_interval: Duration,
+    /// The time in which deleted data has to leave a broker's files.
+    pub erase_within: Duration,
     /// Brokers have a place for backups.
     pub backups: bool,
     /// Lives that its nodes have behind them: those of a cluster that had their names before.
@@ -72,6 +74,7 @@ impl Default for ClusterConfig {
             memory_bytes: 64 * 1024 * 1024,
             timeouts: Timeouts::default(),
             state_check_interval: skep_broker_api::limits::STATE_CHECK_INTERVAL,
+            erase_within: skep_broker_api::limits::ERASE_WITHIN,
             backups: false,
             lives: 0,
             view: false,
@@ -206,6 +209,8 @@ impl SimCluster {
                 business_id_uniqueness: None,
                 timeouts: config.timeouts,
                 state_check_interval: config.state_check_interval,
+                erase_within: config.erase_within,
+                erased_documents: None,
             }))
         })
     }

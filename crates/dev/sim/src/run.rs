@@ -184,6 +184,7 @@ pub(crate) fn config_of(scenario: &Scenario) -> ClusterConfig {
         checkpoint_interval: interval.unwrap_or(default.checkpoint_interval),
         memory_bytes: tuning.memory_bytes.unwrap_or(default.memory_bytes),
         timeouts: tuning.timeouts(),
+        erase_within: tuning.erase_within_ms.map_or(default.erase_within, Duration::from_millis),
         state_check_interval: tuning
             .state_check_interval_ms
             .map_or(default.state_check_interval, Duration::from_millis),
@@ -528,6 +529,9 @@ impl<'a> Run<'a> {
         }
         if shape.export && is_healed {
             violations.extend(truth::exports::check(cluster, &self.sink, recorder).await);
+        }
+        if self.scenario.tuning.erase_within_ms.is_some() && is_healed {
+            violations.extend(truth::erasure::check(cluster).await);
         }
         violations
     }

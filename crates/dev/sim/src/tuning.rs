@@ -91,6 +91,8 @@ pub struct Tuning {
     pub state_check_interval_ms: Option<u64>,
     /// Retention period of the history, in milliseconds; by default nothing expires.
     pub retention_ms: Option<u64>,
+    /// The time in which deleted data has to leave a broker's files, in milliseconds.
+    pub erase_within_ms: Option<u64>,
     /// Latencies during the fault phase.
     pub latency: Latency,
 }
@@ -149,6 +151,12 @@ impl Tuning {
             retention_ms: chance
                 .percent(RETENTION_PERCENT)
                 .then(|| chance.pick(&[500, 2_000, 6_000, 15_000])),
+            erase_within_ms: seeds.part("erasure").chance().pick(&[
+                None,
+                None,
+                Some(2_000),
+                Some(10_000),
+            ]),
         }
     }
 

@@ -60,19 +60,36 @@ impl Http {
 
     /// Deploys files, given as names and texts.
     pub fn deploy(&self, files: impl Iterator<Item = (String, String)>) -> Result<(), String> {
-        let part = |(name, text)| {
-            format!(
-                "--=\r\nContent-Disposition: form-data; name=\"resources\"; filename=\"{name}\"\r\n\r\n{text}\r\n"
-            )
+        let parts =
+            files.map(|(name, text)| (format!("name=\"resources\"; filename=\"{name}\""), text));
+        self.post_parts("/v2/deployments", parts)
+            .map(drop)
+            .map_err(|error| format!("cannot deploy: {error}"))
+    }
+
+    /// Uploads a document, and returns its reference.
+    pub fn upload(&self, content: &str, metadata: &Value) -> Result<Value, String> {
+        let parts = [("metadata", metadata.to_string()), ("file", content.to_owned())];
+        let parts = parts.into_iter().map(|(name, text)| (format!("name=\"{name}\""), text));
+        let reference = self.post_parts("/v2/documents", parts)?;
+        serde_json::from_str(&reference).map_err(|error| error.to_string())
+    }
+
+    /// The body of a successful POST of parts, given as the parameters of their disposition and their texts.
+    fn post_parts(
+        &self,
+        path: &str,
+        parts: impl Iterator<Item = (String, String)>,
+    ) -> Result<String, String> {
+        let part = |(parameters, text)| {
+            format!("--=\r\nContent-Disposition: form-data; {parameters}\r\n\r\n{text}\r\n")
         };
-        let body = files.map(part).collect::<String>() + "--=--\r\n";
-        let request = self.agent.post(self.url("/v2/deployments"));
-        let sent = request.content_type("multipart/form-data; boundary=\"=\"").send(body);
-        let response = sent.map_err(|error| format!("cannot deploy: {error}"))?;
-        if response.status().is_success() {
-            return Ok(());
-        }
-        Err(format!("cannot deploy: {}", response.into_body().read_to_string().unwrap_or_default()))
+        let body = parts.map(part).collect::<String>() + "--=--\r\n";
+        let request =
+            self.agent.post(self.url(path)).content_type("multipart/form-data; boundary=\"=\"");
+        let (head, mut body) = request.send(body).map_err(|error| error.to_string())?.into_parts();
+        let body = body.read_to_string().map_err(|error| error.to_string())?;
+        if head.status.is_success() { Ok(body) } else { Err(body) }
     }
 
     /// Sends a PUT without a body.

@@ -7,6 +7,7 @@
 //! | `tenants` | the owners of a document; ids that several tenants use |
 //! | `spool` | holds an upload until it is complete |
 //! | `expiry` | finds and deletes expired documents |
+//! | `erasure` | finds the documents of deleted instances |
 //! | `archive` | all documents as one stream, for backups |
 //! | `hold` | keeps deleted documents until a running backup has them |
 //! | `objects` | the storage trait, with a folder and memory; `skep-object-storage` adds buckets |
@@ -18,6 +19,7 @@
 
 mod archive;
 mod documents;
+mod erasure;
 mod expiry;
 mod format;
 mod hold;

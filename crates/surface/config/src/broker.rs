@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use skep_broker_api::limits::{ERASE_WITHIN_MAX, ERASE_WITHIN_MIN};
 use skep_broker_api::{
     ClusterSettings, FeatureLevel, SettingsError, StoredNodeIdentity, Timeouts, Zone,
     keeps_history_by_default,
@@ -63,6 +64,10 @@ pub struct ServerConfig {
     pub audit_retention: Duration,
     /// See [`HISTORY_WHEN_FULL`].
     pub history_when_full: WhenFull,
+    /// See [`ERASE_WITHIN`].
+    pub erase_within: Duration,
+    /// See [`ERASE_DOCUMENTS`].
+    pub erases_documents: bool,
     /// Raft timeouts.
     pub timeouts: Timeouts,
     /// See [`STATE_CHECK_INTERVAL`].
@@ -120,6 +125,8 @@ impl ServerConfig {
             audit_retention: resolver.get(&AUDIT_RETENTION),
             variable_history: resolver.get(&VARIABLE_HISTORY).unwrap_or_default(),
             history_when_full: resolver.get(&HISTORY_WHEN_FULL),
+            erase_within: resolver.get(&ERASE_WITHIN),
+            erases_documents: resolver.get(&ERASE_DOCUMENTS),
             timeouts: timeouts(resolver),
             state_check_interval: resolver.get(&STATE_CHECK_INTERVAL),
             max_feature_level: resolver.get(&MAX_FEATURE_LEVEL).unwrap_or(FeatureLevel::LATEST),
@@ -146,6 +153,15 @@ impl ServerConfig {
         if *memory_bytes < MEMORY_BYTES_MIN {
             let error = format!("memory must be at least 64MB, but it is {memory_bytes} bytes");
             resolver.reject(&[&MEMORY], error);
+        }
+        if !(ERASE_WITHIN_MIN..=ERASE_WITHIN_MAX).contains(&self.erase_within) {
+            let (min, max) =
+                (ERASE_WITHIN_MIN.as_secs(), ERASE_WITHIN_MAX.as_secs() / (24 * 60 * 60));
+            resolver.reject(&[&ERASE_WITHIN], format!("it must be {min}s to {max}d"));
+        }
+        if self.erases_documents && !self.has_view {
+            let error = "only the history knows the documents of an instance; remove --erase-documents or --view off";
+            resolver.reject(&[&ERASE_DOCUMENTS, &VIEW], error);
         }
         if self.in_memory && self.backup.location.is_some() {
             let error = "in-memory data cannot be backed up; remove --in-memory, or --backup-dir and --backup-url";

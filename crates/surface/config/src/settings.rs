@@ -473,6 +473,12 @@ declare! {
         /// Retention of audit log entries
         AUDIT_RETENTION: Duration = broker("audit-retention", "DURATION").default("90d");
 
+        /// Time in which deleted and expired instances leave all files of this broker
+        ERASE_WITHIN: Duration = broker("erase-within", "DURATION").default("1d");
+
+        /// Delete a document with the last instance that it belongs to, whether that is deleted, expires or is purged
+        ERASE_DOCUMENTS: bool = broker("erase-documents", "BOOL").default("false");
+
         /// Policy when the disk is nearly full: `delete` the oldest history early, or `keep` it and reject
         /// new work
         HISTORY_WHEN_FULL: WhenFull = broker("history-when-full", "POLICY")

@@ -43,6 +43,7 @@ fn the_defaults_are_the_documented_ones() {
     assert!(!config.virtual_time && !config.in_memory && config.cluster.is_none());
     assert_eq!((config.timeouts, config.runaway), Default::default());
     assert_eq!((config.history, config.is_history_set), Default::default());
+    assert_eq!(config.erase_within, skep_broker_api::limits::ERASE_WITHIN);
     assert_eq!(config.state_check_interval, skep_broker_api::limits::STATE_CHECK_INTERVAL);
 }
 

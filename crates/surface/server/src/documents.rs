@@ -53,6 +53,20 @@ pub(crate) async fn local(
     }
 }
 
+/// The store from which a broker erases documents.
+pub(crate) fn erased(
+    broker: &ServerConfig,
+    used: Option<&DocumentSettings>,
+) -> Result<Option<Documents>, Failure> {
+    if broker.erases_documents && used.is_none() {
+        return Err(Failure::Usage(
+            "--erase-documents needs the cluster's document store on this broker; set --documents-url or --documents-dir"
+                .to_owned(),
+        ));
+    }
+    Ok(used.filter(|_| broker.erases_documents).map(|it| it.store.clone()))
+}
+
 fn own_folder(broker: &ServerConfig) -> Option<PathBuf> {
     (!broker.in_memory).then(|| owning_folder(&broker.data_dir).join(DOCUMENTS_FOLDER))
 }

@@ -109,6 +109,7 @@ impl Server {
             .as_ref()
             .filter(|_| config.common.documents.is_backed_up)
             .map(|it| it.store.clone());
+        broker.erased_documents = documents::erased(config, documents.as_ref())?;
         broker.backups.local_documents = documents::local(config, documents.as_ref()).await;
         let node = RunningNode::start(broker, environment).await.map_err(start_failure)?;
         protection::admit(policy, &node).await?;
@@ -417,6 +418,7 @@ fn broker_config(
         runaway: config.runaway,
         business_id_uniqueness: config.business_id_uniqueness,
         state_check_interval: config.state_check_interval,
+        erase_within: config.erase_within,
         max_feature_level: config.max_feature_level,
         timeouts: config.timeouts,
         backup_dir,
@@ -434,6 +436,7 @@ fn broker_config(
                 audit_retention: config.audit_retention,
                 variable_history: config.variable_history.clone(),
                 forgets_when_full: config.history_when_full == WhenFull::Delete,
+                erases_documents: config.erases_documents,
                 ..ViewConfig::new(config.history.clone(), &place)
             };
             View::keeping(place, keeping)

@@ -24,6 +24,7 @@ impl RunningNode {
             gauge!("skep_cluster_broken_links").set(metric_value(self.broken_links().len() as u64));
             self.publish_replicas();
             self.publish_storage();
+            self.publish_erasure();
         }
     }
 
@@ -63,6 +64,13 @@ impl RunningNode {
         for reason in ["exhausted", "unavailable", "paused"] {
             counter!(COMMANDS_REFUSED, "reason" => reason).increment(0);
         }
+    }
+
+    fn publish_erasure(&self) {
+        let status = self.erasure_status();
+        let erased_ms = u64::try_from(status.erased_ms.unwrap_or(0)).unwrap_or(0);
+        gauge!("skep_erasure_timestamp_seconds").set(seconds(erased_ms.saturating_mul(1_000)));
+        gauge!("skep_erasure_overdue").set(u8::from(status.is_overdue));
     }
 
     fn publish_storage(&self) {

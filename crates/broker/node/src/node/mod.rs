@@ -3,6 +3,7 @@
 mod backend;
 mod backups;
 mod control;
+mod erasure;
 mod exporting;
 mod first_partition;
 mod force;
@@ -58,6 +59,7 @@ use crate::node::backups::RunningBackups;
 use crate::node::control::ControlPlane;
 use crate::replica::{Replicas, ReplicasParts};
 
+pub use erasure::ErasureStatus;
 pub use exporting::ExporterControl;
 
 /// A running broker or standalone gateway. Clones share the node, which stops on [`RunningNode::shutdown`] or when the
@@ -103,6 +105,7 @@ struct NodeState {
     /// The purges of a standalone broker.
     purges: purge::Standalone,
     recovery: recovery::RecoveryState,
+    erasure: erasure::Erasure,
     /// Fault points, when it was started for chaos.
     faults: Option<Arc<FaultPoints>>,
     invariants: InvariantMonitor,
@@ -130,7 +133,9 @@ impl RunningNode {
         let store = backups::prepare(&mut config, &env.disk, &invariants);
         let backup_settings = config.backups.clone();
         let check_interval = config.state_check_interval;
+        let erasing = (config.erase_within, config.erased_documents.clone());
         let broker = Self(Arc::new(start::start(config, env.clone(), invariants).await?));
+        erasure::start(&broker.0, erasing);
         control::start(&broker.0);
         broker.start_backups(store, backup_settings, &env)?;
         if let Some(cluster) = &broker.0.cluster {
@@ -356,6 +361,7 @@ impl RunningNode {
     /// and closes everything. A second call does not wait.
     pub async fn shutdown(&self) {
         self.0.recovery.stop();
+        self.0.erasure.stop();
         self.0.hand_over().await;
         self.0.hub.close();
         self.0.registry.stop();
@@ -420,6 +426,7 @@ impl NodeState {
 impl Drop for NodeState {
     fn drop(&mut self) {
         self.recovery.stop();
+        self.erasure.stop();
         self.hub.close();
         self.registry.stop();
         drop(self.backups.lock().take());

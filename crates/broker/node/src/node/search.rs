@@ -57,7 +57,7 @@ impl RunningNode {
 
 impl NodeState {
     /// A position that includes every command which was acknowledged before this call; `None` if no leader confirms one.
-    async fn read_index(&self, partition: PartitionId) -> Option<u64> {
+    pub(super) async fn read_index(&self, partition: PartitionId) -> Option<u64> {
         let give_up = Instant::now() + READ_INDEX_WAIT;
         loop {
             let position =

@@ -96,6 +96,7 @@ fn idle(
         divergences: DivergenceTracker::default(),
         purges: crate::node::purge::Standalone::default(),
         recovery: recovery::RecoveryState::new(env),
+        erasure: crate::node::erasure::Erasure::default(),
         faults: env.faults.clone(),
         invariants: InvariantMonitor::default(),
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use skep_partition::{
     CheckpointError, CheckpointJob, CheckpointSettings, ControlMessage, StateChanges, Store,
 };
-use skep_storage::{Journal, StateError};
+use skep_storage::{ErasureProgress, ErasureStep, Journal, StateError};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::config::BrokerConfig;
@@ -15,6 +15,8 @@ pub(super) enum WriteJob {
     Write(Store, CheckpointJob),
     /// Frees the changes of a written checkpoint, off the partition's thread.
     Forget(Arc<dyn StateChanges>),
+    /// A step of a store's erasure. This thread ends before the data folder is unlocked, so no step comes later.
+    Erase(Store, ErasureStep, oneshot::Sender<Result<ErasureProgress, StateError>>),
     /// Dropped when all earlier jobs are done.
     Barrier(oneshot::Sender<()>),
 }
@@ -26,6 +28,10 @@ pub(super) async fn write_checkpoints(mut jobs: mpsc::Receiver<WriteJob>, journa
             WriteJob::Write(store, job) => (store, job),
             WriteJob::Forget(changes) => {
                 drop(changes);
+                continue;
+            }
+            WriteJob::Erase(store, step, reply) => {
+                drop(reply.send(store.tables.erase(step)));
                 continue;
             }
             WriteJob::Barrier(reached) => {

@@ -25,8 +25,8 @@ use skep_partition::{
 use skep_protocol::limits::PARTITIONS_MAX;
 use skep_protocol::{Command, NO_KEY, PartitionId, Payload, ScaleIntent, ScaleRecord};
 use skep_raft::{ForcedMembership, NoPeers, Peers, RaftReplication, RaftSettings};
-use skep_storage::StreamHandle;
-use tokio::sync::mpsc;
+use skep_storage::{ErasureProgress, ErasureStep, StateError, StreamHandle};
+use tokio::sync::{mpsc, oneshot};
 
 use crate::config::{BrokerConfig, store_of};
 use crate::remote_views::RemoteViews;
@@ -102,7 +102,7 @@ impl Replicas {
     /// Starts the checkpoint writer, and returns its thread.
     pub(crate) fn new(parts: ReplicasParts) -> Result<(Self, Dedicated), BrokerError> {
         // The queue never fills: a partition has at most one job of each kind.
-        let (writer, jobs) = mpsc::channel(3 * PARTITIONS_MAX as usize);
+        let (writer, jobs) = mpsc::channel(4 * PARTITIONS_MAX as usize);
         let journal = parts.data.journal.clone();
         let write: MakeBody = Box::new(move || Box::pin(write_checkpoints(jobs, journal)));
         let body = spawn(&*parts.tasks, "skep-checkpoint", write)?;
@@ -119,6 +119,17 @@ impl Replicas {
         }
         let started_ms = parts.clock.now_ms();
         Ok((Self { parts: Arc::new(parts), writer, space, started_ms }, body))
+    }
+
+    /// Queues a step of a store's erasure behind the checkpoints. The channel is closed if the node is stopping.
+    pub(crate) fn erase_state(
+        &self,
+        store: Store,
+        step: ErasureStep,
+    ) -> oneshot::Receiver<Result<ErasureProgress, StateError>> {
+        let (reply, result) = oneshot::channel();
+        drop(self.writer.try_send(WriteJob::Erase(store, step, reply)));
+        result
     }
 
     /// The initial number of partitions. Engines hash correlation keys over them, and learn of further ones only from

@@ -53,6 +53,10 @@ pub enum ControlMessage {
         /// Whether commands can be sent to it.
         reachable: bool,
     },
+    /// Replies with the index after the last checkpoint if that includes this position, and otherwise requests one.
+    CheckpointEnd(u64, oneshot::Sender<Option<u64>>),
+    /// Compacts the log before this index, as far as its readers allow. Repeat it until the log starts there.
+    Compact(u64),
     /// The result of writing a checkpoint.
     CheckpointDone(Result<(), CheckpointError>),
     /// The stored state is corrupt: the replica must stop.

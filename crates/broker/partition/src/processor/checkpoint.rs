@@ -162,7 +162,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
                 self.write_checkpoint(changes, at, positions, log_bytes, now_us);
             }
             State::Idle if self.is_space_low() || self.is_idle_purge_due(now_us) => {
-                self.purge_behind_readers().await?
+                self.purge_behind_readers(u64::MAX).await?
             }
             other => self.checkpoints.state = other,
         }
@@ -180,15 +180,39 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
     }
 
     /// Compacts the log that readers have acknowledged since the last checkpoint. While the partition is idle or rejects
-    /// new work no further checkpoint would do that, and its log would pin the journal of all partitions.
-    async fn purge_behind_readers(&mut self) -> Step {
+    /// new work no further checkpoint would do that, and its log would pin the journal of all partitions. The entries from
+    /// `end` on stay.
+    async fn purge_behind_readers(&mut self, end: u64) -> Step {
         let is_stored = self.in_flight.is_empty() && self.is_checkpointed();
         let Some(entry) = self.checkpoints.last.filter(|_| is_stored) else { return Ok(()) };
-        let needed = self.parts.feeds.for_checkpoint(|| self.engine.readers()).needed;
+        let needed = self.parts.feeds.for_checkpoint(|| self.engine.readers()).needed.min(end);
         if self.checkpoints.purged.replace((entry, needed)) != Some((entry, needed)) {
             self.parts.replication.checkpointed(entry, needed).await?;
         }
         Ok(())
+    }
+
+    /// See [`crate::handle::ControlMessage::CheckpointEnd`].
+    pub(super) fn checkpoint_end(&self, position: u64) -> Option<u64> {
+        if self.needs_rebuild || Committed::stored(&self.engine).get() < position {
+            self.parts.status.request_checkpoint();
+            return None;
+        }
+        Some(self.checkpoints.last.map_or(0, |it| it.index + 1))
+    }
+
+    /// See [`crate::handle::ControlMessage::Compact`]. Replication keeps the log after the last checkpoint but one, so a
+    /// busy partition takes another, and an idle one reports its last again.
+    pub(super) async fn compact(&mut self, end: u64) -> Step {
+        if self.needs_rebuild {
+            return Ok(());
+        }
+        if !self.in_flight.is_empty() || !self.is_checkpointed() {
+            self.parts.status.request_checkpoint();
+            return Ok(());
+        }
+        self.checkpoints.purged = None;
+        self.purge_behind_readers(end).await
     }
 
     fn is_checkpoint_due(&self, now_us: u64) -> bool {

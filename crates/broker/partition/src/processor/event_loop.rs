@@ -326,6 +326,10 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
                 }
                 ControlMessage::Read(query, reply) => self.start_query(query, reply),
                 ControlMessage::StreamCredit(job_type) => self.streams_with_credit.push(job_type),
+                ControlMessage::CheckpointEnd(position, reply) => {
+                    _ = reply.send(self.checkpoint_end(position))
+                }
+                ControlMessage::Compact(end) => self.compact(end).await?,
                 ControlMessage::CheckpointDone(result) => self.checkpoint_done(result).await?,
                 ControlMessage::StateDamaged(damage) => return Err(StoreError::from(damage).into()),
                 ControlMessage::Diverged(reason) => {

@@ -1,6 +1,7 @@
 //! Invariants of the log's readers: views and exports are checked against the committed records,
 //! once the cluster has healed. `reads` checks searches during the faults.
 
+pub(crate) mod erasure;
 pub(crate) mod exports;
 pub(crate) mod identity;
 pub(crate) mod keys;

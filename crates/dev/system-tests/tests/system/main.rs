@@ -11,6 +11,7 @@ mod chaos_day;
 mod cluster;
 mod crash;
 mod disaster_recovery;
+mod erasure;
 mod faults;
 mod kube;
 mod manual;

@@ -65,6 +65,7 @@ const LAW: &[(&str, &[&str])] = &[
             "cluster",
             "data-folder",
             "documents",
+            "documents",
             "engine",
             "env",
             "feed",

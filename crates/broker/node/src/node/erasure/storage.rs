@@ -1,0 +1,128 @@
+//! Erases the state stores and the journal. An instance leaves both when it ends, so it is enough to take a checkpoint, to
+//! compact the log up to it, and to remove what they have replaced.
+
+use std::collections::BTreeMap;
+
+use skep_partition::ControlMessage;
+use skep_protocol::PartitionId;
+use skep_storage::{ErasureProgress, ErasureStep};
+use tokio::sync::oneshot;
+use tokio::time::{sleep, timeout};
+
+use super::{Obstacle, Pass, stopping};
+use crate::limits::ERASURE_WAIT_POLLS;
+
+/// Positions or log indexes, by partition.
+type Marks = BTreeMap<PartitionId, u64>;
+
+impl Pass {
+    pub(super) async fn erase_storage(
+        &mut self,
+        positions: &[(PartitionId, u64)],
+    ) -> Result<(), Obstacle> {
+        let ends = self.checkpoint(positions.iter().copied().collect()).await?;
+        for id in ends.keys() {
+            let erased = self.erase_state(*id).await;
+            self.note(format_args!("the state of partition {id}"), erased);
+        }
+        self.compact(ends).await?;
+        if self.erase_journal(ErasureStep::Begin).await? {
+            return Ok(());
+        }
+        // The old segments also have entries from after the checkpoints, too many to relocate.
+        for _ in 0..2 {
+            let replicas = self.node()?.registry.all();
+            let positions = replicas.iter().map(|it| (it.id, it.status.read().last_position));
+            if self.obstacles.is_empty() {
+                let ends = self.checkpoint(positions.collect()).await?;
+                self.compact(ends).await?;
+            }
+            if self.erase_journal(ErasureStep::Continue).await? {
+                return Ok(());
+            }
+        }
+        Err("the journal has old segments that a partition still needs".to_owned())
+    }
+
+    /// Waits for checkpoints that include these positions. Returns the indexes after them.
+    async fn checkpoint(&mut self, mut positions: Marks) -> Result<Marks, Obstacle> {
+        let mut ends = Marks::new();
+        for _ in 0..ERASURE_WAIT_POLLS {
+            let mut replies = Vec::new();
+            for replica in self.node()?.registry.all() {
+                let Some(position) = positions.get(&replica.id) else { continue };
+                let (reply, end) = oneshot::channel();
+                replica.inbox.control(ControlMessage::CheckpointEnd(*position, reply));
+                replies.push(async move { Some((replica.id, end.await.ok()??)) });
+            }
+            let replies = replies.into_iter().map(|it| timeout(self.poll, it));
+            ends.extend(futures::future::join_all(replies).await.into_iter().flatten().flatten());
+            positions.retain(|id, _| !ends.contains_key(id));
+            // Also after the last one: a follower that lacks the compacted log would need a snapshot, and a whole view.
+            sleep(self.poll).await;
+            if positions.is_empty() {
+                break;
+            }
+        }
+        for id in positions.keys() {
+            self.obstacles.push(format!("partition {id}: it is behind, or takes no checkpoint"));
+        }
+        Ok(ends)
+    }
+
+    /// Waits until the logs start at these indexes.
+    async fn compact(&mut self, mut ends: Marks) -> Result<(), Obstacle> {
+        for _ in 0..ERASURE_WAIT_POLLS {
+            let node = self.node()?;
+            let parts = node.parts().map_err(stopping)?.clone();
+            ends.retain(|id, end| {
+                let replica =
+                    node.registry.get(*id).filter(|_| parts.data.stream(*id).first_index() < *end);
+                replica.map(|it| it.inbox.control(ControlMessage::Compact(*end))).is_some()
+            });
+            drop((node, parts));
+            if ends.is_empty() {
+                return Ok(());
+            }
+            sleep(self.poll).await;
+        }
+        for id in ends.keys() {
+            self.obstacles.push(format!(
+                "the log of partition {id}: an exporter or the view has not read it"
+            ));
+        }
+        Ok(())
+    }
+
+    async fn erase_state(&self, id: PartitionId) -> Result<(), Obstacle> {
+        let mut step = ErasureStep::Begin;
+        loop {
+            let result = {
+                let node = self.node()?;
+                let (_, store) = node
+                    .registry
+                    .get(id)
+                    .and_then(|it| it.parts())
+                    .ok_or("its replica has stopped")?;
+                let queued = node.replicas.lock().as_ref().map(|it| it.erase_state(store, step));
+                queued.ok_or(()).map_err(stopping)?
+            };
+            match result.await.map_err(stopping)?.map_err(|error| error.to_string())? {
+                ErasureProgress::Done => return Ok(()),
+                ErasureProgress::More => step = ErasureStep::Continue,
+                ErasureProgress::Blocked => {
+                    return Err(
+                        "a backup, a snapshot or a comparison is reading an older one".to_owned()
+                    );
+                }
+            }
+        }
+    }
+
+    /// Whether the journal is erased.
+    async fn erase_journal(&self, step: ErasureStep) -> Result<bool, Obstacle> {
+        let result = self.node()?.parts().map_err(stopping)?.data.journal.erase(step);
+        let progress = result.await.map_err(stopping)?;
+        Ok(progress.map_err(|error| format!("the journal: {error}"))? == ErasureProgress::Done)
+    }
+}
