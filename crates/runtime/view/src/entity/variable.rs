@@ -41,15 +41,16 @@ const TENANT: &str = tenant_of!("(SELECT definition FROM process_instance WHERE 
 /// Clients of Camunda 8.11 require the field. Skep redacts no variable.
 const METADATA: Column = text("metadata", "NULL").only_shown().json(r#"{"protectionModes":[]}"#);
 
-/// The variables in the scopes around the user task `$`, each with its distance from the task.
+/// The variables in the scopes around the user task `$`, each with its distance from the task. For a join of
+/// `up` with a view of plain and packed rows, SQLite would scan that view.
 macro_rules! seen_by_task {
     () => {
         "(WITH RECURSIVE up (scope, instance, height) AS (SELECT element, instance, 0 FROM user_task WHERE key = $ \
-         UNION ALL SELECT e.scope, up.instance, up.height + 1 FROM up CROSS JOIN all_element e ON e.key = up.scope) \
-         SELECT w.key AS key, w.name AS name, up.height AS height FROM up \
-         CROSS JOIN variable_span s ON s.owner = up.scope AND s.is_inner = 0 \
+         UNION ALL SELECT (SELECT scope FROM all_element WHERE key = up.scope), instance, height + 1 FROM up \
+         WHERE scope IS NOT NULL) \
+         SELECT w.key AS key, w.name AS name, (SELECT height FROM up WHERE scope = s.owner) AS height FROM variable_span s \
          CROSS JOIN new_variable w ON w.key BETWEEN s.first AND s.first + s.more \
-         WHERE w.scope = up.scope \
+         WHERE s.owner IN (SELECT scope FROM up) AND s.is_inner = 0 AND +w.scope = +s.owner \
          UNION ALL SELECT w.key, w.name, up.height FROM up \
          CROSS JOIN old_variable w ON w.instance = up.instance AND w.scope = up.scope)"
     };

@@ -35,7 +35,7 @@ type Seen<'a> = BTreeMap<String, Vec<Variable<'a>>>;
 /// For a scope and a name: the variable's key and its values in a batch, each with its index.
 type Written<'a> = BTreeMap<Key, BTreeMap<&'a str, Vec<(usize, Key, &'a str)>>>;
 
-const OF_SCOPE: &str = "SELECT w.name, w.key FROM variable_span s
+pub(super) const OF_SCOPE: &str = "SELECT w.name, w.key FROM variable_span s
     CROSS JOIN new_variable w ON w.key BETWEEN s.first AND s.first + s.more
     WHERE s.owner = ?1 AND s.is_inner = 0 AND w.scope = ?1
     UNION ALL SELECT name, key FROM old_variable WHERE instance = ?2 AND scope = ?1";

@@ -13,7 +13,7 @@ use crate::entity::state::StepKind;
 const IS_CURRENT: &str = "SELECT coalesce(position > (SELECT since FROM recorded_definition WHERE definition = c.definition), 0)
     FROM instance_step c WHERE instance = ? AND kind = 0 ORDER BY position DESC LIMIT 1";
 
-const VARIABLES: &str = "SELECT w.key, w.scope, w.name, w.value FROM variable_span s
+pub(in crate::write) const VARIABLES: &str = "SELECT w.key, w.scope, w.name, w.value FROM variable_span s
     CROSS JOIN new_variable w ON w.key BETWEEN s.first AND s.first + s.more WHERE s.owner = ?1 AND w.instance = ?1
     UNION ALL SELECT key, scope, name, value FROM old_variable WHERE instance = ?1";
 
