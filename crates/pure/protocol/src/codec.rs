@@ -67,7 +67,7 @@ pub fn encode_entry_at(level: FeatureLevel, records: &[Record], out: &mut Vec<u8
     if level < FeatureLevel::V2 {
         encode_entry(records, out)
     } else {
-        compact::encode(records, out)
+        compact::encode(records, level >= FeatureLevel::V4, out)
     }
 }
 
@@ -206,7 +206,7 @@ impl Unread {
                 }
                 self.header = decode_header(&mut self.bytes)?;
                 self.left = self.header.count;
-                self.compact.begin_entry();
+                self.compact.begin_entry(self.header.has_repeats);
             }
             let position = self.header.first_position + u64::from(self.header.count - self.left);
             let record = match self.header.is_compact {
@@ -284,6 +284,7 @@ fn need(bytes: &[u8], length: usize, what: &str) -> Result<(), DecodeError> {
 #[derive(Default)]
 struct Header {
     is_compact: bool,
+    has_repeats: bool,
     count: u16,
     first_position: u64,
     timestamp_ms: i64,
@@ -303,6 +304,7 @@ fn decode_header(bytes: &mut Bytes) -> Result<Header, DecodeError> {
     bytes.get_u8();
     let mut header = Header {
         is_compact: false,
+        has_repeats: false,
         count: bytes.get_u16_le(),
         first_position: bytes.get_u64_le(),
         timestamp_ms: bytes.get_i64_le(),

@@ -27,7 +27,8 @@ impl FeatureLevel {
     /// and the models of Camunda 8.10: secrets, agents, cancel listeners and business ids on messages.
     pub const V3: Self = Self(3);
     /// Definitions that drain on all partitions, distinct lease tokens, creation by version tag, business ids that
-    /// repeat, two BPMN constructs, imports that wait for their resumption, and job limits by priority and expression.
+    /// repeat, two BPMN constructs, imports that wait for their resumption, job limits by priority and expression, and log
+    /// entries that refer to repeated values.
     pub const V4: Self = Self(4);
     /// The highest level that this release supports.
     pub const LATEST: Self = Self::V4;

@@ -64,9 +64,9 @@ fn up_to(batch: Bytes, cut: u64) -> io::Result<Bytes> {
             && (a.timestamp_ms, a.operation_reference, &a.caller)
                 == (b.timestamp_ms, b.operation_reference, &b.caller)
     };
-    // A restored cluster starts at the latest level, and an earlier layout could make the batch too large.
+    // An earlier layout could make the batch too large, and the restored cluster may be below level 4.
     for entry in records.chunk_by(share_entry) {
-        codec::encode_entry_at(FeatureLevel::LATEST, entry, &mut out);
+        codec::encode_entry_at(FeatureLevel::V3, entry, &mut out);
     }
     Ok(out.into())
 }

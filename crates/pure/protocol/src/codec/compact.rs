@@ -17,8 +17,13 @@
 //! The lowest two bits of a record's flags are its record type. A delta continues the first `shared` bytes of the previous
 //! value of its type. That of a variable has all fields but name and value. `place` is 0 when the value follows; else the
 //! value lies at `place - 1` within the protobuf of the entry's first record.
+//!
+//! From feature level 4 an entry may have flag 4. Its long values that follow their place are then numbered from 0, and a
+//! variable of length 0 with a place repeats the one with the number `place - 1`.
 
 mod frequent;
+
+use std::collections::BTreeMap;
 
 use bytes::{Buf, Bytes};
 use prost::Message;
@@ -40,6 +45,10 @@ pub(super) const VERSION: u8 = 3;
 
 const HAS_REFERENCE: u8 = 1;
 const HAS_CALLER: u8 = 2;
+const HAS_REPEATS: u8 = 4;
+
+/// Bytes from which a value is numbered. It is part of the format.
+const LONG_VALUE_BYTES: usize = 128;
 
 const RECORD_TYPE: u8 = 3;
 const HAS_REJECTION: u8 = 4;
@@ -54,9 +63,10 @@ const INSTANCE_TAGS: u32 = 4;
 /// Bytes that the protobufs of two elements mostly stay below.
 const DELTA_BYTES: usize = 512;
 
-pub(super) fn encode(records: &[Record], out: &mut Vec<u8>) {
+pub(super) fn encode(records: &[Record], may_repeat: bool, out: &mut Vec<u8>) {
     let Some(first) = records.first() else { return };
     let (caller, reference) = (&first.caller, first.operation_reference);
+    let flags_at = out.len() + 1;
     out.extend([
         VERSION,
         flag(reference != 0, HAS_REFERENCE) | flag(caller.is_encoded(), HAS_CALLER),
@@ -68,11 +78,14 @@ pub(super) fn encode(records: &[Record], out: &mut Vec<u8>) {
         encode_varint(reference, out);
     }
     caller.encode(out);
-    let mut writer = Writer { first_position: first.position, ..Writer::default() };
+    let mut writer = Writer { first_position: first.position, may_repeat, ..Writer::default() };
     for record in records {
         if !writer.sibling(record, out) {
             writer.record(record, out);
         }
+    }
+    if let Some(flags) = out.get_mut(flags_at) {
+        *flags |= flag(writer.has_repeats, HAS_REPEATS);
     }
 }
 
@@ -97,6 +110,10 @@ struct Writer<'a> {
     /// The size of its fields up to [`INSTANCE_TAGS`].
     instance_bytes: usize,
     variable: Previous<'a, VariableRecord>,
+    may_repeat: bool,
+    has_repeats: bool,
+    /// The numbers of the long values. Their length comes first, which mostly decides a comparison.
+    long_values: BTreeMap<(usize, &'a [u8]), usize>,
 }
 
 /// The previous value of a type.
@@ -203,7 +220,7 @@ impl<'a> Writer<'a> {
     /// Writes the bytes of [`Self::record`] for a further new variable of the same scope, if each number before its name
     /// fits one byte. Returns whether it did.
     #[inline]
-    fn sibling(&mut self, record: &Record, out: &mut Vec<u8>) -> bool {
+    fn sibling(&mut self, record: &'a Record, out: &mut Vec<u8>) -> bool {
         /// A key that follows the previous one, as a zigzag difference.
         const NEXT_KEY: u8 = 2;
         let Payload::Variable(intent, variable) = &record.payload else { return false };
@@ -244,21 +261,41 @@ impl<'a> Writer<'a> {
 
     /// Writes what follows the length of a variable's name.
     #[inline(always)]
-    fn name_and_value(&self, variable: &VariableRecord, out: &mut Vec<u8>) {
+    fn name_and_value(&mut self, variable: &'a VariableRecord, out: &mut Vec<u8>) {
         out.extend_from_slice(variable.name.as_bytes());
-        put_length(variable.value.len(), out);
         // The engine slices a command's document without copying it, so the addresses tell.
         let (document, offset) = self.document;
         let within = variable.value.as_ptr().addr().checked_sub(document.as_ptr().addr());
         match within
             .filter(|at| !variable.value.is_empty() && at + variable.value.len() <= document.len())
         {
-            Some(at) => put_length(offset + at + 1, out),
+            Some(at) => {
+                put_length(variable.value.len(), out);
+                put_length(offset + at + 1, out);
+            }
+            None if variable.value.len() >= LONG_VALUE_BYTES
+                && self.repeat(&variable.value, out) => {}
             None => {
+                put_length(variable.value.len(), out);
                 out.push(0);
                 out.extend_from_slice(&variable.value);
             }
         }
+    }
+
+    /// Refers to an earlier copy of a long value, and returns true; or else numbers it.
+    fn repeat(&mut self, value: &'a [u8], out: &mut Vec<u8>) -> bool {
+        if !self.may_repeat {
+            return false;
+        }
+        let next = self.long_values.len();
+        let number = *self.long_values.entry((value.len(), value)).or_insert(next);
+        if number < next {
+            self.has_repeats = true;
+            out.push(0);
+            put_length(number + 1, out);
+        }
+        number < next
     }
 }
 
@@ -337,7 +374,7 @@ pub(super) fn decode_header(bytes: &mut Bytes) -> Result<Header, DecodeError> {
     need(bytes, 2, "the header of an entry")?;
     bytes.advance(1);
     let flags = bytes.get_u8();
-    if flags > HAS_REFERENCE | HAS_CALLER {
+    if flags > HAS_REFERENCE | HAS_CALLER | HAS_REPEATS {
         return Err(DecodeError::Unknown(format!("entry flags {flags}")));
     }
     let count = u16::try_from(decode_varint(bytes)?).map_err(|_| out_of_range("a record count"))?;
@@ -345,6 +382,7 @@ pub(super) fn decode_header(bytes: &mut Bytes) -> Result<Header, DecodeError> {
     first_position.checked_add(count.into()).ok_or_else(|| out_of_range("a position"))?;
     Ok(Header {
         is_compact: true,
+        has_repeats: flags & HAS_REPEATS != 0,
         count,
         first_position,
         timestamp_ms: decode_varint(bytes)?.cast_signed(),
@@ -406,14 +444,25 @@ pub(super) struct Reader {
     owner: Vec<u8>,
     /// `owner`, once somebody has wanted it.
     decoded_owner: Option<VariableRecord>,
-    /// Name and value of the current variable; the value only if it lies in `first`.
+    /// Name and value of the current variable; the value only if it does not follow.
     name: Vec<u8>,
-    place: Option<std::ops::Range<usize>>,
+    place: Option<Place>,
+    /// The numbered values; `None` in an entry without repeats.
+    long_values: Option<Vec<Bytes>>,
+}
+
+/// Where an entry has the value of a variable.
+enum Place {
+    /// In its first record.
+    First(std::ops::Range<usize>),
+    /// In an earlier variable.
+    Repeated(Bytes),
 }
 
 impl Reader {
-    pub(super) fn begin_entry(&mut self) {
+    pub(super) fn begin_entry(&mut self, has_repeats: bool) {
         (self.key, self.source_position, self.first, self.decoded_owner) = (0, 0, None, None);
+        self.long_values = has_repeats.then(Vec::new);
         self.element.clear();
         self.owner.clear();
     }
@@ -450,6 +499,12 @@ impl Reader {
         bytes.advance(bytes.len() - rest.len());
         need(bytes, length, "a value")?;
         self.first.get_or_insert_with(|| bytes.slice(..length));
+        if let Some(values) = &mut self.long_values
+            && value_type == VARIABLE
+            && length >= LONG_VALUE_BYTES
+        {
+            values.push(bytes.slice(..length));
+        }
         let (record_type, key, source_position) =
             (record_type(flags & RECORD_TYPE)?, self.key, self.source_position);
         Ok(RecordHeader {
@@ -470,10 +525,28 @@ impl Reader {
         }
         take_bytes(bytes)?.clone_into(&mut self.name);
         let (length, place) = (take_length(bytes)?, take_length(bytes)?);
-        self.place = place.checked_sub(1).map(|start| start..start.saturating_add(length));
-        let Some(place) = &self.place else { return Ok(length) };
-        need(self.first.as_deref().unwrap_or_default(), place.end, "the document of a variable")?;
+        self.place = None;
+        let Some(start) = place.checked_sub(1) else { return Ok(length) };
+        self.place = Some(match &self.long_values {
+            Some(values) if length == 0 => Place::Repeated(
+                values.get(start).ok_or_else(|| out_of_range("a repeated value"))?.clone(),
+            ),
+            _ => {
+                let end = start.saturating_add(length);
+                need(self.first.as_deref().unwrap_or_default(), end, "the document of a variable")?;
+                Place::First(start..end)
+            }
+        });
         Ok(0)
+    }
+
+    /// The value of the current variable, unless it follows.
+    #[inline]
+    fn take_value(&mut self) -> Option<Bytes> {
+        match self.place.take()? {
+            Place::First(place) => self.first.as_ref().map(|first| first.slice(place)),
+            Place::Repeated(value) => Some(value),
+        }
     }
 
     /// The payload of the current record; `None` if its value type or intent is unknown.
@@ -500,10 +573,7 @@ impl Reader {
                 value.name = String::from_utf8(self.name.clone()).map_err(|_| {
                     DecodeError::Malformed("the name of a variable is not UTF-8".to_owned())
                 })?;
-                value.value = match (self.place.take(), &self.first) {
-                    (Some(place), Some(first)) => first.slice(place),
-                    _ => bytes,
-                };
+                value.value = self.take_value().unwrap_or(bytes);
                 Ok(VariableIntent::from_number(intent).map(|it| Payload::Variable(it, value)))
             }
             _ => Ok(Payload::decode(value_type, intent, bytes)?),

@@ -109,6 +109,9 @@ fn sibling<'r, 'b: 'r>(reader: &'r Reader, bytes: &'b [u8]) -> Option<(Sibling<'
     }
     let value_length = length(take_varint(&mut rest)?)?;
     let value = match length(take_varint(&mut rest)?)?.checked_sub(1) {
+        Some(number) if value_length == 0 => reader.long_values.as_ref()?.get(number)?,
+        // It has to be numbered.
+        None if value_length >= LONG_VALUE_BYTES && reader.long_values.is_some() => return None,
         Some(start) => reader.first.as_deref()?.get(start..)?.get(..value_length)?,
         None => rest.split_off(..value_length)?,
     };

@@ -59,10 +59,7 @@ fn overwrite(unread: &mut Unread, header: &RecordHeader, payload: &mut Payload) 
     reader.decoded_owner.as_ref()?;
     *intent = VariableIntent::from_number(header.intent)?;
     str::from_utf8(&reader.name).ok()?.clone_into(&mut variable.name);
-    variable.value = match (reader.place.take(), &reader.first) {
-        (Some(place), Some(first)) => first.slice(place),
-        _ => unread.bytes.split_to(header.length),
-    };
+    variable.value = reader.take_value().unwrap_or_else(|| unread.bytes.split_to(header.length));
     Some(())
 }
 

@@ -253,3 +253,71 @@ fn the_layout_is_pinned() {
          00058b8080808080800800000e000502090104000000676f6e6500"
     );
 }
+
+/// Two scopes get copies of the same values, of which two are long.
+fn copies() -> Vec<Record> {
+    let mut records = sample();
+    let values =
+        [vec![1; LONG_VALUE_BYTES], vec![2; LONG_VALUE_BYTES - 1], vec![3; 5_000], Vec::new()];
+    for (scope_key, value) in
+        [8, 9].into_iter().flat_map(|it| values.clone().map(|value| (it, value)))
+    {
+        let variable = VariableRecord {
+            name: "v".to_owned(),
+            value: value.into(),
+            scope_key,
+            ..Default::default()
+        };
+        let (last, payload) =
+            (records.last().unwrap(), Payload::Variable(VariableIntent::Created, variable));
+        let (position, key, record_type) = (last.position + 1, last.key + 1, RecordType::Event);
+        records.push(Record {
+            position,
+            key,
+            record_type,
+            payload,
+            rejection: None,
+            ..last.clone()
+        });
+    }
+    records
+}
+
+#[test]
+fn a_long_value_is_written_once_from_level_4() {
+    let at = |level, records: &[Record]| {
+        let mut bytes = Vec::new();
+        encode_entry_at(level, records, &mut bytes);
+        bytes
+    };
+    let records = copies();
+    let (plain, shared) = (at(FeatureLevel::V3, &records), at(FeatureLevel::V4, &records));
+    assert_eq!(plain.len() - shared.len(), 5_000 + LONG_VALUE_BYTES + 2);
+    assert_eq!((plain[1] & HAS_REPEATS, shared[1] & HAS_REPEATS), (0, HAS_REPEATS));
+    let once = &records[..records.len() - 4];
+    assert_eq!(at(FeatureLevel::V4, once), at(FeatureLevel::V3, once));
+
+    let twice = Bytes::from([&shared[..], &plain, &shared].concat());
+    assert_eq!(decode_entries(twice.clone()).unwrap(), [&records[..]; 3].concat());
+    let last = records.last().unwrap().position;
+    let only_last = Unread::of(twice.clone()).next(|it| it.position == last - 1).unwrap();
+    assert_eq!(
+        only_last.as_ref(),
+        records.get(records.len() - 2),
+        "skipped values are numbered too"
+    );
+    let (mut unread, mut lengths) = (Unread::of(shared.clone().into()), Vec::new());
+    while let Some(record) = unread.next(|it| it.value_type == VARIABLE).unwrap() {
+        let Payload::Variable(_, variable) = record.payload else { unreachable!() };
+        lengths.push(variable.value.len());
+        unread.siblings(|it| lengths.push(it.value.len()));
+    }
+    assert_eq!(lengths[3..], [LONG_VALUE_BYTES, LONG_VALUE_BYTES - 1, 5_000, 0].repeat(2));
+
+    for at in 0..shared.len() {
+        let mut damaged = shared.clone();
+        damaged[at] ^= 0x11;
+        drop(decode_entries(damaged.into()));
+        assert!(at == 0 || decode_entries(Bytes::copy_from_slice(&shared[..at])).is_err(), "{at}");
+    }
+}
