@@ -252,6 +252,9 @@ const IMPURE: [(&str, &str); 16] = [
     ("serde_json", "JSON is a wire format: the gateway translates it"),
 ];
 
+/// The crate that replaces a dependency of openraft, under its name (ADR 13).
+const PATCHED: &str = "base2histogram";
+
 /// A crate depends only on crates in its own folder and in lower ones.
 fn check_folders(tree: &Tree, offences: &mut Vec<String>) {
     let layer = |package: &Package| {
@@ -270,7 +273,7 @@ fn check_folders(tree: &Tree, offences: &mut Vec<String>) {
 
 pub(super) fn check(tree: &Tree, offences: &mut Vec<String>) {
     check_folders(tree, offences);
-    for package in &tree.metadata.packages {
+    for package in tree.metadata.packages.iter().filter(|it| it.name != PATCHED) {
         let Some(name) = short(&package.name) else {
             offences.push(format!("crate {}: its name has to start with `skep-`", package.name));
             continue;
