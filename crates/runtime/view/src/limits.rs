@@ -10,7 +10,8 @@ pub(crate) const WRITE_PAUSE: Duration = Duration::from_millis(200);
 /// cheaper.
 pub(crate) const WRITE_PAUSE_DEFERRED: Duration = Duration::from_secs(3);
 
-/// Rows that must wait after [`WRITE_PAUSE`] for the write to be deferred: below that the view uses little CPU anyway.
+/// Rows that must wait after [`WRITE_PAUSE`] for the write to be deferred, shared among the views of a node: below that
+/// they use little CPU anyway.
 pub(crate) const ROWS_DEFERRED_MIN: usize = 200;
 
 /// Time after a search in which no write is deferred, because the next search would have to wait for it.

@@ -338,7 +338,7 @@ impl Database {
             return Ok(false);
         }
         // Cached pages are not scrubbed, and would bring copies of deleted rows back to the WAL.
-        connection.execute_batch("PRAGMA shrink_memory")?;
+        checksum::reset_cache(&connection)?;
         Ok(true)
     }
 

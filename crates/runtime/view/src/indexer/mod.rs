@@ -261,7 +261,7 @@ impl<'a> Indexer<'a> {
         let is_large = self.batch.len() > knob!(ROWS_WAITING_MAX);
         self.is_deferred = (is_late || is_large)
             && age.is_some_and(|age| age < WRITE_PAUSE_DEFERRED)
-            && (knob!(ROWS_DEFERRED_MIN)..=ROWS_DEFERRED_MAX).contains(&self.batch.len())
+            && (self.rows_deferred_min()..=ROWS_DEFERRED_MAX).contains(&self.batch.len())
             // The reserve of a full disk has room only for the WAL of a small batch.
             && !(is_large && self.is_space_tight)
             // A search waits for deferred rows, and none is written while an index is built.
@@ -270,6 +270,10 @@ impl<'a> Indexer<'a> {
         ((is_late || is_large) && !self.is_deferred)
             || self.batch.bytes > BYTES_WAITING_MAX
             || self.partition.is_awaited()
+    }
+
+    fn rows_deferred_min(&self) -> usize {
+        knob!(ROWS_DEFERRED_MIN).div_ceil(self.view.partition_count().max(1) as usize)
     }
 
     fn take(&mut self, entry: &Entry, slot: &mut Slot) -> Result<(), ViewError> {

@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use skep_env::{Disk, OpenMode, OsDisk};
-use skep_protocol::PartitionId;
+use skep_protocol::{FeatureLevel, PartitionId};
 
 use super::{PartitionState, View};
 use crate::database::{Database, Replacement, upgrade};
 use crate::error::ViewError;
-use crate::files::{self, has_room};
+use crate::files::{self, StagedFile, UPGRADED, has_room};
 use crate::limits::UPGRADED_AT_START_BYTES;
 use crate::partition::Partition;
 use crate::partition::sources::Sources;
@@ -34,6 +34,9 @@ impl View {
             OsDisk.open(path, OpenMode::Create).map_err(ViewError::disk(path))?;
         }
         files::remove_temporary(path)?;
+        if files::size(path) == 0 && self.feature_level() > FeatureLevel::V1 {
+            return self.create(path);
+        }
         let database = Database::open_at(path, self.feature_level())?;
         let (bytes, wanted) = (database.bytes(), Arc::new(()));
         if !database.has_checksums
@@ -48,6 +51,29 @@ impl View {
             return Database::open(path);
         }
         Ok(database)
+    }
+
+    /// Creates a database. The migrations take 25 ms of CPU time, so views that are created at the same time copy the first.
+    fn create(&self, path: &Path) -> Result<Database, ViewError> {
+        let shared = {
+            let mut current = self.0.template.lock();
+            let shared = current.upgrade().unwrap_or_default();
+            *current = Arc::downgrade(&shared);
+            shared
+        };
+        let mut template = shared.lock();
+        if template.is_empty() {
+            let database = Database::open(path)?;
+            if Arc::strong_count(&shared) > 1 {
+                *template = database.snapshot()?.pieces().collect::<Result<Vec<_>, _>>()?.concat();
+            }
+            return Ok(database);
+        }
+        let staged = StagedFile::create(path, UPGRADED)?;
+        std::fs::write(staged.path(), &*template).map_err(ViewError::disk(staged.path()))?;
+        drop(template);
+        staged.install(path)?;
+        Database::open(path)
     }
 
     fn publish(

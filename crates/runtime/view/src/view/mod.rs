@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -51,6 +51,8 @@ struct Inner {
     config: ViewConfig,
     ballast: Option<Ballast>,
     searches: SearchSlots,
+    /// See [`View::create`].
+    template: Mutex<Weak<Mutex<Vec<u8>>>>,
     hooks: Hooks,
     partitions: Mutex<BTreeMap<PartitionId, PartitionState>>,
 }
@@ -98,9 +100,8 @@ impl View {
             }
             DatabaseLocation::Folder(_) | DatabaseLocation::Memory => None,
         };
-        let (searches, hooks, partitions) =
-            (SearchSlots::new(), Hooks::default(), Mutex::default());
-        Self(Arc::new(Inner { location, config, ballast, searches, hooks, partitions }))
+        let (searches, (template, hooks, partitions)) = (SearchSlots::new(), Default::default());
+        Self(Arc::new(Inner { location, config, ballast, searches, template, hooks, partitions }))
     }
 
     /// Its settings.

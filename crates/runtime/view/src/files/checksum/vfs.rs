@@ -66,6 +66,12 @@ pub(crate) fn request_checksums(connection: &Connection) -> rusqlite::Result<()>
     unsafe { control(connection, ffi::SQLITE_FCNTL_RESERVE_BYTES, (&raw mut bytes).cast()) }
 }
 
+/// Empties the page cache of a connection that is in no transaction. `PRAGMA shrink_memory` would empty those of all.
+pub(crate) fn reset_cache(connection: &Connection) -> rusqlite::Result<()> {
+    // SAFETY: this file control takes no argument.
+    unsafe { control(connection, ffi::SQLITE_FCNTL_RESET_CACHE, ptr::null_mut()) }
+}
+
 /// Reads and verifies a page of the database file, ignoring the WAL. It uses SQLite's descriptor, because closing another
 /// one would drop all POSIX locks of this process on the file.
 pub(crate) fn read_page(
