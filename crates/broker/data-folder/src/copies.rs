@@ -10,7 +10,7 @@ use crate::folder::{DIVERGED_FOLDER, DataFolder};
 use crate::switch::entries;
 
 impl DataFolder {
-    /// Files and folders with data of instances, besides the journal, the views, and the state of these replicas. Some are
+    /// Files and folders with data of instances, besides the views, and the logs and states of these replicas. Some are
     /// temporary, and the others are kept until an operator deletes them.
     pub fn copies(&self, replicas: &[PartitionId]) -> io::Result<Vec<PathBuf>> {
         let children = |folder: PathBuf| -> io::Result<Vec<PathBuf>> {
@@ -32,7 +32,7 @@ impl DataFolder {
             }
             for path in children(home)? {
                 match name(&path).as_str() {
-                    "snapshots" | "export-backlog" => copies.extend(children(path)?),
+                    "snapshots" => copies.extend(children(path)?),
                     other if other.contains(".dead-letters.") => copies.push(path),
                     _ => {}
                 }

@@ -44,7 +44,7 @@ pub use divergence::{
 };
 pub use feed::{
     Backlog, BacklogState, Epoch, FeedError, FeedParts, FeedStatus, Feeds, LostRecords, ReadError,
-    accepted_entries, mark_restored, outage_of,
+    accepted_entries, is_relevant, mark_restored, outage_of,
 };
 pub use handle::{
     AdmissionLevel, CheckpointError, ClientRequest, ControlMessage, Inbox, Inspector, PartStep,

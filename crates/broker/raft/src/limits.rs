@@ -15,6 +15,10 @@ pub const SNAPSHOT_PIECE_BYTES: usize = 1024 * 1024;
 /// this, except for the last chunk.
 pub const SNAPSHOT_PIECE_TIMEOUT_MS: u64 = 10_000;
 
+/// Time without a chunk after which a follower removes what it has received: the leader has restarted the transfer by then.
+pub(crate) const SNAPSHOT_ABANDONED_AFTER: std::time::Duration =
+    std::time::Duration::from_millis(3 * SNAPSHOT_PIECE_TIMEOUT_MS);
+
 /// Total timeout for the last snapshot chunk, including retries, in milliseconds: the follower
 /// installs the whole snapshot before it acknowledges.
 pub const SNAPSHOT_INSTALL_TIMEOUT_MS: u64 = 300_000;

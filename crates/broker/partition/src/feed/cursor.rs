@@ -109,7 +109,7 @@ impl Delivered {
     fn note(&self, news: &News) {
         let relevant_until = match news {
             News::Entries(entries) => {
-                entries.iter().rfind(|entry| is_relevant(entry)).map(Entry::end)
+                entries.iter().rfind(|entry| is_relevant(&entry.batch)).map(Entry::end)
             }
             News::Gap(place) => Some(*place),
         };
@@ -119,14 +119,14 @@ impl Delivered {
     }
 }
 
-/// Whether an entry holds anything but reader positions.
-fn is_relevant(entry: &Entry) -> bool {
+/// Whether the batch of an entry holds anything but reader positions.
+pub fn is_relevant(batch: &Bytes) -> bool {
     /// An entry with only the READER commands and events of a few readers is smaller than this.
     const SMALL_BYTES: usize = 1_024;
-    if entry.batch.len() > SMALL_BYTES {
+    if batch.len() > SMALL_BYTES {
         return true;
     }
-    let records = codec::decode_entries(entry.batch.clone()).unwrap_or_default();
+    let records = codec::decode_entries(batch.clone()).unwrap_or_default();
     records.iter().any(|record| !matches!(record.payload, Payload::Reader(..)))
 }
 

@@ -22,7 +22,7 @@ mod timelines;
 mod values;
 
 pub use backlog::Backlog;
-pub use cursor::{ReadError, accepted_entries};
+pub use cursor::{ReadError, accepted_entries, is_relevant};
 pub use outage::outage_of;
 pub use run::{FeedError, FeedParts, Feeds};
 pub use status::{BacklogState, FeedStatus, LostRecords};

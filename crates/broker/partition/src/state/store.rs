@@ -217,6 +217,17 @@ impl SnapshotStore for Store {
         })?;
         self.disk.remove(&path)
     }
+
+    fn discard_received(&self) -> io::Result<()> {
+        // The next start repeats an installation that has failed halfway.
+        let is_complete = self.stored_meta().map_err(io::Error::other)?.is_some();
+        let is_unused =
+            |name: &String| name.starts_with(RECEIVED) && (is_complete || name != RECEIVED);
+        self.names()?
+            .into_iter()
+            .filter(is_unused)
+            .try_for_each(|it| self.disk.remove(&self.snapshots.join(it)))
+    }
 }
 
 /// A sequential reader of an exported snapshot, which removes the file when dropped.

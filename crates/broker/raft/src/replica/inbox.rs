@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, OptionFuture};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use openraft::Raft;
@@ -66,8 +66,10 @@ impl RaftInbox {
     pub(crate) async fn run(mut self, mut incoming: mpsc::Receiver<Incoming>) {
         let mut answering: FuturesUnordered<PendingReply> = FuturesUnordered::new();
         loop {
+            let abandoned = self.snapshots.abandoned_at().map(tokio::time::sleep_until);
             tokio::select! {
                 biased;
+                Some(()) = OptionFuture::from(abandoned) => self.snapshots.abandon(),
                 Some(()) = answering.next(), if !answering.is_empty() => {}
                 next = incoming.recv() => {
                     let Some(next) = next else { return };

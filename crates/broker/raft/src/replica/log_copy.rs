@@ -111,10 +111,22 @@ impl LogCopy {
         Ok(fitting.collect())
     }
 
-    /// Removes the files that have no entry from this index on.
+    /// Removes the entries before this index.
     pub fn remove_before(&self, index: u64) -> io::Result<()> {
         let old: Vec<_> = self.files.lock().extract_if(..index, |_, end| *end <= index).collect();
-        old.into_iter().try_for_each(|(first, end)| self.remove_file(first, end))
+        old.into_iter().try_for_each(|(first, end)| self.remove_file(first, end))?;
+        let cut = containing(&self.files.lock(), index).filter(|(first, _)| *first < index);
+        if let Some((first, end)) = cut {
+            // An idle partition would keep the exported part of this file for good. After a crash in between, the next
+            // start drops the second of the two.
+            let rest = self.read(index, end, usize::MAX)?;
+            if !rest.is_empty() {
+                self.add(index, &rest)?;
+                self.files.lock().remove(&first);
+                self.remove_file(first, end)?;
+            }
+        }
+        Ok(())
     }
 
     /// Free bytes on its disk; unlimited if the disk does not report them.
@@ -193,7 +205,8 @@ mod tests {
         assert_eq!(copy.read(6, 20, 1).unwrap(), entries(6..7));
         assert_eq!(copy.read(9, 20, 1_000).unwrap(), entries(0..0));
         copy.remove_before(8).unwrap();
-        assert_eq!(copy.starts(), [6, 12]);
+        assert_eq!(copy.starts(), [8, 12]);
+        assert_eq!(copy.read(8, 20, 1_000).unwrap(), entries(8..9));
     }
 
     #[test]

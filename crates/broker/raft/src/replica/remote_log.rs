@@ -71,6 +71,31 @@ impl RaftReplication {
         }
     }
 
+    /// Whether the local log or its copy has an entry before this index whose batch `is_wanted`. It reads up to the first.
+    ///
+    /// # Errors
+    /// When they cannot be read, also because they are being purged.
+    pub fn has_batch_before(
+        &self,
+        end: u64,
+        is_wanted: fn(&Bytes) -> bool,
+    ) -> std::io::Result<bool> {
+        let is_wanted = |entry| is_wanted(&batch_of(entry).1);
+        for first in self.reader.copy.get().map(|it| it.starts()).unwrap_or_default() {
+            for (index, bytes) in (first..).zip(self.reader.read_copy(first, end, usize::MAX)?) {
+                if is_wanted(types::decode(index, bytes)?) {
+                    return Ok(true);
+                }
+            }
+        }
+        for index in self.reader.first_index()..end {
+            if self.reader.read(index, index + 1, 1)?.into_iter().any(is_wanted) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// The last index of the leader's log: no replica has committed more.
     pub async fn leader_last_index(&self) -> Option<u64> {
         let status = self.core.look();

@@ -8,7 +8,9 @@ use std::io;
 use std::sync::Arc;
 
 use openraft::Snapshot;
+use tokio::time::Instant;
 
+use crate::limits::SNAPSHOT_ABANDONED_AFTER;
 use crate::replica::state_machine::{FileLease, SnapshotSink, SnapshotStore, StateSnapshot};
 use crate::replica::types::{SnapshotMeta, TypeConfig};
 use crate::replica::wire::{SnapshotPiece, SnapshotReply};
@@ -20,6 +22,8 @@ pub(crate) struct SnapshotReceive {
     store: Arc<dyn SnapshotStore>,
     transfer: Option<Transfer>,
     lease: Arc<FileLease>,
+    /// When the last transfer counts as abandoned.
+    abandoned_at: Option<Instant>,
 }
 
 struct Transfer {
@@ -40,7 +44,24 @@ pub(crate) enum PieceAction {
 
 impl SnapshotReceive {
     pub(crate) fn new(store: Arc<dyn SnapshotStore>) -> Self {
-        Self { store, transfer: None, lease: Arc::new(FileLease) }
+        Self { store, transfer: None, lease: Arc::new(FileLease), abandoned_at: None }
+    }
+
+    /// When [`Self::abandon`] is due.
+    pub(crate) fn abandoned_at(&self) -> Option<Instant> {
+        self.abandoned_at
+    }
+
+    /// Removes the file of a transfer that has stopped, or whose snapshot openraft did not need. It would keep deleted data.
+    pub(crate) fn abandon(&mut self) {
+        self.abandoned_at = Some(Instant::now() + SNAPSHOT_ABANDONED_AFTER);
+        if Arc::strong_count(&self.lease) == 1 {
+            self.transfer = None;
+            match self.store.discard_received() {
+                Ok(()) => self.abandoned_at = None,
+                Err(error) => tracing::warn!(%error, "cannot remove an abandoned snapshot"),
+            }
+        }
     }
 
     /// Handles a chunk. Duplicates of the previous chunk are acknowledged again.
@@ -54,6 +75,7 @@ impl SnapshotReceive {
             return Err(io::Error::other("an earlier snapshot is still being installed"));
         }
         let taken = self.take_piece(from, piece, is_known);
+        self.abandoned_at = Some(Instant::now() + SNAPSHOT_ABANDONED_AFTER);
         if taken.is_err() {
             self.transfer = None;
         }

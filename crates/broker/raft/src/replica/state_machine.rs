@@ -52,6 +52,14 @@ pub trait SnapshotStore: Send + Sync {
     /// # Errors
     /// When the bytes are no snapshot, or the store cannot be written.
     fn install(&self) -> io::Result<()>;
+
+    /// Removes a received snapshot, complete or not, that will not be installed.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    fn discard_received(&self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 /// Receives the chunks of a snapshot, in order.

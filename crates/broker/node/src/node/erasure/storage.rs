@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use skep_partition::ControlMessage;
+use skep_partition::{ControlMessage, is_relevant};
 use skep_protocol::PartitionId;
 use skep_storage::{ErasureProgress, ErasureStep};
 use tokio::sync::oneshot;
@@ -70,17 +70,21 @@ impl Pass {
         Ok(ends)
     }
 
-    /// Waits until the logs start at these indexes.
+    /// Waits until the logs have no data before these indexes. An exporter's last position stays, because it is an entry
+    /// after that position.
     async fn compact(&mut self, mut ends: Marks) -> Result<(), Obstacle> {
         for _ in 0..ERASURE_WAIT_POLLS {
-            let node = self.node()?;
-            let parts = node.parts().map_err(stopping)?.clone();
+            let registry = self.node()?.registry.clone();
             ends.retain(|id, end| {
-                let replica =
-                    node.registry.get(*id).filter(|_| parts.data.stream(*id).first_index() < *end);
-                replica.map(|it| it.inbox.control(ControlMessage::Compact(*end))).is_some()
+                let Some(replica) = registry.get(*id) else { return false };
+                let is_done = replica
+                    .raft()
+                    .is_some_and(|it| matches!(it.has_batch_before(*end, is_relevant), Ok(false)));
+                if !is_done {
+                    replica.inbox.control(ControlMessage::Compact(*end));
+                }
+                !is_done
             });
-            drop((node, parts));
             if ends.is_empty() {
                 return Ok(());
             }
