@@ -146,3 +146,10 @@ pub(crate) const PROGRESS_RUN_JUMP: u64 = 1 << 32;
 
 /// Runs that a folder's history keeps, one for each restart or isolation. A peer that was away for more is no witness.
 pub(crate) const PROGRESS_RUNS_MAX: usize = 32;
+
+/// A node is overloaded when a timer is late by the heartbeat interval divided by this. A round trip waits for a CPU four
+/// times, and then misses the interval.
+pub(crate) const OVERLOAD_LATENESS_SHARE: u32 = 5;
+
+/// For how long: the queues that have grown meanwhile take seconds to drain.
+pub(crate) const OVERLOAD_LASTS: Duration = Duration::from_secs(5);

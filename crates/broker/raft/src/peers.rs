@@ -37,6 +37,12 @@ pub trait Peers: Send + Sync + 'static {
         timeout: Duration,
     ) -> BoxFuture<'static, Result<Bytes, PeerError>>;
 
+    /// Whether this node is overloaded, and its connection to that one is alive. A silent replica there is then probably
+    /// only late (ADR 76).
+    fn may_be_late(&self, _node_id: u64) -> bool {
+        false
+    }
+
     /// The nodes that the cluster configuration assigns a replica to. These are only contact
     /// points: they may differ from the Raft membership in both directions.
     fn known(&self) -> Vec<u64> {

@@ -31,7 +31,7 @@ type Groups = Vec<(PartitionId, EntryId, Weak<RaftReplication>)>;
 /// Sends the heartbeats of this node's idle leaders until it stops.
 pub(super) async fn send_heartbeats(cluster: Arc<Cluster>, interval: Duration) {
     loop {
-        tokio::time::sleep(interval).await;
+        cluster.overload.sleep(interval).await;
         for (follower, groups) in cluster.idle_groups() {
             cluster.send_heartbeat(follower, groups);
         }

@@ -17,6 +17,7 @@ mod link;
 mod listen;
 mod metrics;
 mod node;
+mod overload;
 mod peers;
 mod route;
 mod serve;

@@ -26,6 +26,7 @@ use crate::network::frame::{
 };
 use crate::network::link::{Link, Reply, SendError, fault_name};
 use crate::network::metrics::LINKS;
+use crate::network::overload::Overload;
 use crate::network::tasks::NodeTasks;
 use crate::network::view::ClusterView;
 use crate::progress::ProgressRecord;
@@ -91,6 +92,7 @@ pub struct Cluster {
     /// The last announced zone of each broker, including those that are down.
     pub zones: watch::Sender<Zones>,
     pub(super) unlinked: Unlinked,
+    pub(super) overload: Overload,
     links: RwLock<BTreeMap<NodeName, Arc<Link>>>,
     /// The local replicas that receive Raft messages.
     replicas: RwLock<BTreeMap<PartitionId, Arc<RaftReplication>>>,
@@ -117,6 +119,7 @@ impl Cluster {
             view: ClusterView::new(),
             zones: watch::Sender::new(Zones::default()),
             unlinked: Unlinked::default(),
+            overload: Overload::default(),
             links: RwLock::default(),
             replicas: RwLock::default(),
             manage: OnceLock::new(),

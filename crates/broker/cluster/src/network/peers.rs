@@ -49,6 +49,13 @@ impl Peers for LinkPeers {
         })
     }
 
+    fn may_be_late(&self, node_id: u64) -> bool {
+        let cluster = self.cluster.upgrade().filter(|it| it.overload.is_active());
+        cluster
+            .zip(u32::try_from(node_id).ok())
+            .is_some_and(|(cluster, node)| cluster.is_linked(node))
+    }
+
     fn known(&self) -> Vec<u64> {
         let config = self.cluster.upgrade().and_then(|cluster| cluster.config());
         let members = config.iter().flat_map(|config| config.members(self.partition));

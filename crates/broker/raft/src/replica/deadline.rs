@@ -1,13 +1,14 @@
 //! openraft's timeouts, with an exemption for requests that bring their own.
 //!
 //! openraft abandons a vote request after `election_timeout_min`, which has no setting of its own. A voter whose flush
-//! takes longer would never be heard.
+//! takes longer would never be heard. It abandons a heartbeat after the heartbeat interval, which an overloaded node misses.
 
 use std::cell::Cell;
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll};
 
+use futures::{Stream, StreamExt, stream};
 use tokio::time::Sleep;
 
 thread_local! {
@@ -24,6 +25,18 @@ pub(crate) async fn exempt<F: Future>(future: F) -> F::Output {
         polled
     })
     .await
+}
+
+/// Like [`exempt`], for a stream of responses, and only while a condition holds.
+pub(crate) fn exempt_while<S: Stream + Unpin>(
+    mut responses: S,
+    is_exempt: impl Fn() -> bool,
+) -> impl Stream<Item = S::Item> {
+    stream::poll_fn(move |context| {
+        let polled = responses.poll_next_unpin(context);
+        IS_EXEMPT.set(polled.is_pending() && is_exempt());
+        polled
+    })
 }
 
 /// A [`Deadline`] has expired.

@@ -60,6 +60,7 @@ mod watch_channel;
 mod wire;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -228,32 +229,33 @@ impl RaftReplication {
     }
 
     /// Waits until the leader lease is valid, or the term is over. openraft rejects proposals
-    /// without a lease, and a rejected proposal forces a step-down.
-    async fn wait_for_lease(&self, term: u64) {
+    /// without a lease, and a rejected proposal forces a step-down. Returns whether the lease may
+    /// expire before a proposal arrives, because this thread has to wait for a CPU.
+    async fn wait_for_lease(&self, term: u64) -> bool {
         if self.core.status.borrow().is_alone(self.core.node_id) {
-            return;
+            return false;
         }
-        let lease = self.core.timeouts.election.saturating_sub(self.core.timeouts.heartbeat);
+        let RaftTimeouts { election, heartbeat, .. } = self.core.timeouts;
         let mut metrics = self.core.raft.metrics();
         loop {
             // What is left of a lease from before the idle time may expire before the proposal arrives.
             let was_idle = self.core.quiescence.wake();
-            let may_propose = {
+            {
                 let metrics = metrics.borrow_and_update();
+                let mut voters = metrics.membership_config.voter_ids();
                 let leads = metrics.state == ServerState::Leader && metrics.current_term == term;
                 // The other voters may have been removed meanwhile; a sole voter needs no lease.
-                let is_alone = metrics.membership_config.voter_ids().eq([self.core.node_id]);
-                !leads
-                    || is_alone
-                    || !was_idle && metrics.last_quorum_acked.is_some_and(|at| at.elapsed() < lease)
-            };
-            if may_propose {
-                return;
+                if !leads || metrics.membership_config.voter_ids().eq([self.core.node_id]) {
+                    return false;
+                }
+                let age = metrics.last_quorum_acked.filter(|_| !was_idle).map(|at| at.elapsed());
+                if let Some(age) = age.filter(|it| *it < election.saturating_sub(heartbeat)) {
+                    return age > election / 2 || voters.any(|it| self.core.peers.may_be_late(it));
+                }
             }
             // With a timeout, because the group may become idle again meanwhile.
-            let changed = tokio::time::timeout(self.core.timeouts.heartbeat, metrics.changed());
-            if matches!(changed.await, Ok(Err(_))) {
-                return;
+            if matches!(tokio::time::timeout(heartbeat, metrics.changed()).await, Ok(Err(_))) {
+                return false;
             }
         }
     }
@@ -288,10 +290,23 @@ impl Replication for RaftReplication {
         if let Some(standalone) = &self.core.standalone {
             return standalone.append(self.next_proposal(term, batch)).map_err(stopped);
         }
-        self.wait_for_lease(term).await;
-        let proposal = Proposal { term, refusals: self.core.refusals.clone() };
         let batch = self.next_proposal(term, batch);
-        self.core.raft.client_write_ff(batch, Some(proposal)).await.map_err(stopped)
+        loop {
+            let may_expire = self.wait_for_lease(term).await;
+            let lacked_lease = may_expire.then(Arc::<AtomicBool>::default);
+            let proposal = Proposal {
+                term,
+                refusals: self.core.refusals.clone(),
+                lacked_lease: lacked_lease.as_ref().map(Arc::downgrade).unwrap_or_default(),
+            };
+            self.core.raft.client_write_ff(batch.clone(), Some(proposal)).await.map_err(stopped)?;
+            let Some(lacked_lease) = lacked_lease else { return Ok(()) };
+            // openraft handles requests in order.
+            self.core.raft.with_raft_state(|_| ()).await.map_err(stopped)?;
+            if !lacked_lease.load(Ordering::Relaxed) {
+                return Ok(());
+            }
+        }
     }
 
     fn set_idle(&self, is_idle: bool) {

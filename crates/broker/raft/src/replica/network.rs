@@ -160,6 +160,10 @@ impl RaftNetworkV2<TypeConfig> for Target {
     {
         let replies = if self.sends_heartbeats && self.network.quiescence.renews(self.node_id) {
             input.map(|heartbeat| Ok(Ok(heartbeat.prev_log_id))).boxed()
+        } else if self.sends_heartbeats {
+            let (peers, node_id) = (self.network.peers.clone(), self.node_id);
+            let replies = append_stream::pipeline(self.clone(), input).boxed();
+            deadline::exempt_while(replies, move || peers.may_be_late(node_id)).boxed()
         } else {
             append_stream::pipeline(self.clone(), input).boxed()
         };

@@ -8,6 +8,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::Instant;
 
 use crate::events::ReplicationEvent;
+use crate::replica::bootstrap::quorum;
 use crate::replica::core::Core;
 use crate::replica::status::ReplicaStatus;
 use crate::replica::timing;
@@ -41,7 +42,7 @@ pub(crate) async fn observe(core: Arc<Core>) {
         }
         let watches_quorum = status.is_leader && status.voters.len() > 1;
         if let Some((term, since)) = leading_since.filter(|_| watches_quorum)
-            && has_lost_quorum(&core, since)
+            && has_lost_quorum(&core, &status, since)
             && core.step_down(term, "no quorum has responded in time").await.is_err()
         {
             return;
@@ -59,7 +60,7 @@ pub(crate) async fn observe(core: Arc<Core>) {
             idle_until.or_else(|| Some(Instant::now() + core.timeouts.heartbeat))
         } else {
             let quiet_until = core.contact.quiet_until(core.hard.newest_vote(), election_timeout.1);
-            quiet_until.filter(|_| !status.is_leader)
+            quiet_until.or_else(|| patient_until(&core)).filter(|_| !status.is_leader)
         };
         *core.observer_due.lock() = due;
         core.raft.runtime_config().tick(due.is_none() && !status.is_alone(core.node_id));
@@ -120,13 +121,23 @@ fn report_lost_leadership(core: &Core, status: &ReplicaStatus) {
 }
 
 /// CheckQuorum: whether the last quorum acknowledgement is too old.
-fn has_lost_quorum(core: &Core, leading_since: Instant) -> bool {
-    let limit = core.timeouts.quorum_lost();
-    let metrics = core.raft.metrics();
-    let acknowledged = core.quorum_age(&metrics.borrow_watched());
-    !core.hold.is_active()
-        && leading_since.elapsed() >= limit
-        && acknowledged.is_none_or(|ago| ago >= limit)
+fn has_lost_quorum(core: &Core, status: &ReplicaStatus, leading_since: Instant) -> bool {
+    let acknowledged = core.quorum_age(&core.raft.metrics().borrow_watched());
+    let age = acknowledged.unwrap_or(Duration::MAX).min(leading_since.elapsed());
+    let may_be_late = || {
+        let voters =
+            status.voters.iter().filter(|it| **it == core.node_id || core.peers.may_be_late(**it));
+        age < core.timeouts.overload_patience() && voters.count() >= quorum(status.voters.len())
+    };
+    !core.hold.is_active() && age >= core.timeouts.quorum_lost() && !may_be_late()
+}
+
+/// When a follower looks again at a leader that may only be late; `None` if an election is due.
+fn patient_until(core: &Core) -> Option<Instant> {
+    let leader = core.hard.newest_vote().filter(|it| it.committed)?;
+    let is_patient = core.contact.is_recent(leader, core.timeouts.overload_patience())
+        && core.peers.may_be_late(leader.leader_id.voted_for);
+    is_patient.then(|| Instant::now() + core.timeouts.heartbeat)
 }
 
 /// Steps down after a rejected proposal, because all later processing depends on it.

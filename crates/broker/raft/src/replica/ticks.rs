@@ -80,6 +80,12 @@ impl LeaderContact {
         state.coalesced_at(Some(leader)).is_some_and(|at| state.holds(at, self.timeouts.election))
     }
 
+    /// Whether the leader was heard from within this time, and has not ended its lease since.
+    pub(crate) fn is_recent(&self, leader: Vote, time: Duration) -> bool {
+        let state = self.state.lock();
+        state.appended.max(state.coalesced_at(Some(leader))).is_some_and(|at| state.holds(at, time))
+    }
+
     /// Ends the lease, before openraft is told to end its own.
     pub(crate) fn revoke(&self) {
         self.state.lock().revoked = Some(Instant::now());

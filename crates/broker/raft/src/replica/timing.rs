@@ -8,7 +8,8 @@
 //!
 //! A crashed leader process is detected at once by its broken connections (`campaign`), so these
 //! timeouts apply to machine and network failures. Operators set them ([`RaftTimeouts`]). A slow
-//! disk does not count as a failure: see `heartbeats` and `election_hold`.
+//! disk does not count as a failure: see `heartbeats` and `election_hold`. Nor does a lack of CPU time: see
+//! [`crate::peers::Peers::may_be_late`].
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -55,6 +56,11 @@ impl RaftTimeouts {
     /// A leader without a quorum for this long steps down: the others may have elected another one.
     pub(crate) fn quorum_lost(&self) -> Duration {
         self.election * 2
+    }
+
+    /// How long an overloaded node waits for a connected replica, as a leader for its quorum or as a follower for its leader.
+    pub(crate) fn overload_patience(&self) -> Duration {
+        self.election * 10
     }
 
     /// Longest wait for a vote: the voter flushes its pending appends, then the vote.

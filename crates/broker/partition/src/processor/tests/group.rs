@@ -212,6 +212,12 @@ impl Group {
         self.machines.remove(&node);
     }
 
+    pub(super) async fn kill_all(mut self) {
+        for node in self.ids() {
+            self.kill(node).await;
+        }
+    }
+
     pub(super) fn ids(&self) -> Vec<u64> {
         self.members.keys().copied().collect()
     }
@@ -474,7 +480,7 @@ async fn start_node(start: Start) -> Node {
     }
 }
 
-const TIMEOUTS: RaftTimeouts = RaftTimeouts {
+pub(super) const TIMEOUTS: RaftTimeouts = RaftTimeouts {
     heartbeat: Duration::from_millis(100),
     election: Duration::from_millis(500),
     flush: Duration::from_secs(5),

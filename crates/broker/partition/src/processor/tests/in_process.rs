@@ -28,6 +28,7 @@ struct State {
     without: BTreeSet<u64>,
     /// What every node is told of where replicas are to be.
     known: Vec<u64>,
+    is_overloaded: bool,
 }
 
 struct Link {
@@ -131,6 +132,11 @@ impl InProcess {
         self.0.lock().ways.entry((from, to)).or_default().delay = delay;
     }
 
+    /// All nodes count as overloaded.
+    pub(crate) fn overload(&self) {
+        self.0.lock().is_overloaded = true;
+    }
+
     /// A node without a replica is there, and says so.
     pub(crate) fn without_replica(&self, node: u64, is_there: bool) {
         let mut state = self.0.lock();
@@ -223,6 +229,14 @@ impl Peers for Node {
             }
         }
         .boxed()
+    }
+
+    fn may_be_late(&self, node_id: u64) -> bool {
+        let mut state = self.network.0.lock();
+        let is_connected = state.nodes.contains_key(&node_id)
+            && node_id != self.node
+            && !*state.link(self.node, node_id).is_cut.borrow();
+        state.is_overloaded && is_connected
     }
 
     fn known(&self) -> Vec<u64> {

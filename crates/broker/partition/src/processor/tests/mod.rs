@@ -6,6 +6,7 @@ mod counter;
 mod faults;
 mod group;
 mod in_process;
+mod overload;
 mod replicas;
 mod returns;
 mod single;

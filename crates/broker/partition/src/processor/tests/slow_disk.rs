@@ -11,12 +11,6 @@ fn slow_down(group: &mut Group, node: u64, flush_ms: u64) {
     group.machine(node).disk.faults().sync_latency(Duration::from_millis(flush_ms));
 }
 
-async fn kill_all(mut group: Group) {
-    for node in group.ids() {
-        group.kill(node).await;
-    }
-}
-
 #[tokio::test(start_paused = true)]
 async fn the_leader_stays_through_appends_checkpoints_and_purges() {
     with_local(async {
@@ -40,7 +34,7 @@ async fn the_leader_stays_through_appends_checkpoints_and_purges() {
             assert_eq!((group.leader(), group.node(leader).look().term), (Some(leader), term));
             assert!(group.node(leader).first_index() > 3, "the log was purged meanwhile");
             assert_eq!(group.until_equal().await.0["slow"], 60);
-            kill_all(group).await;
+            group.kill_all().await;
         }
     })
     .await;
@@ -71,7 +65,7 @@ async fn a_killed_leader_is_replaced_within_some_flushes() {
             assert_eq!(group.publish("after").await, 0);
             let limit = Duration::from_millis(100 + 8 * flush_ms[0].max(flush_ms[1]));
             assert!(killed.elapsed() <= limit, "{flush_ms:?}, seed {seed}: {:?}", killed.elapsed());
-            kill_all(group).await;
+            group.kill_all().await;
         }
     })
     .await;
@@ -94,7 +88,7 @@ async fn a_leader_that_cannot_commit_is_unhealthy_until_it_does() {
         slow_down(&mut group, leader, 1);
         assert!(answer.await.unwrap().is_ok());
         group.until("healthy", is_healthy).await;
-        kill_all(group).await;
+        group.kill_all().await;
     })
     .await;
 }
