@@ -347,6 +347,21 @@ tests:
               summary: "The view of partition 1 on a of pay is 30s behind."
               runbook: docs/operating/runbook.md#skepviewlag
 
+  - name: an erasure that is overdue
+    interval: 1m
+    input_series:
+      - {series: 'skep_erasure_overdue{job="pay", instance="a"}', values: 0 1x10}
+      - {series: 'skep_erasure_overdue{job="ok", instance="a"}', values: 0x4 1 1 0x5}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: SkepErasureOverdue, exp_alerts: []}
+      - eval_time: 7m
+        alertname: SkepErasureOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pay, instance: a}
+            exp_annotations:
+              summary: "Deleted data is not erased in time on a of pay."
+              runbook: docs/operating/runbook.md#skeperasureoverdue
+
   - name: exporters across a failover, with stale values of former leaders
     interval: 1m
     input_series:

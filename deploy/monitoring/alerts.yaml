@@ -223,6 +223,15 @@ groups:
           summary: "The view of partition {{ $labels.partition }} on {{ $labels.instance }} of {{ $labels.job }} is {{ $value | humanizeDuration }} behind."
           runbook: docs/operating/runbook.md#skepviewlag
 
+      - alert: SkepErasureOverdue
+        expr: skep_erasure_overdue > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Deleted data is not erased in time on {{ $labels.instance }} of {{ $labels.job }}."
+          runbook: docs/operating/runbook.md#skeperasureoverdue
+
       # A stopped view no longer updates its lag.
       - alert: SkepViewUnavailable
         expr: sum by (cluster, namespace, job, app_kubernetes_io_instance, instance) (skep_views{state!="searchable"}) > 0
