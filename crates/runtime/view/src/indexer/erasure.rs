@@ -33,6 +33,11 @@ impl Erasure {
         self.request = Some((reply, Stage::Rows));
     }
 
+    /// Whether only the WAL is left to erase.
+    pub(super) fn awaits_wal(&self) -> bool {
+        matches!(self.request, Some((_, Stage::Wal(_))))
+    }
+
     /// Accounts for a written batch.
     pub(super) fn written(&mut self, batch: &Batch) {
         self.census.iter_mut().for_each(|it| it.written(batch));

@@ -113,7 +113,7 @@ impl Maintenance {
             return Err(ViewError::Found);
         }
         self.view.replenish_ballast();
-        self.view.release_snapshots(&self.partition);
+        self.view.release_snapshots(&self.partition, self.erasure.awaits_wal());
         let has_written = self.rows_written > 0;
         let is_more = match self.maintain() {
             // Maintenance that finds no room must not keep the log from being read.

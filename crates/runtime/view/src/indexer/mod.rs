@@ -408,7 +408,7 @@ impl<'a> Indexer<'a> {
         if self.since.is_none() {
             return Ok(());
         }
-        self.view.release_snapshots(&self.partition);
+        self.view.release_snapshots(&self.partition, false);
         self.start_packing()?;
         let (batch, written) = self.take_batch();
         self.partition.write(&batch, written)?;

@@ -200,7 +200,7 @@ impl Partition {
 
     /// Records that a write found the disk full, while the log is committed up to `committed`.
     pub(crate) fn block(&self, committed: u64) {
-        self.release_snapshots(false);
+        self.release_snapshots(false, false);
         let behind_records = committed.saturating_sub(self.position());
         self.note(|progress| progress.behind_records = behind_records);
         if behind_records > 0 && !self.is_blocked.swap(true, Ordering::Relaxed) {
@@ -260,11 +260,11 @@ impl Partition {
     }
 
     /// Drops snapshots that nobody takes, because the WAL grows while they exist. A follower needs its snapshot only if it
-    /// becomes the leader during the backup, so it keeps it only while that is cheap.
-    pub(crate) fn release_snapshots(&self, is_leader: bool) {
+    /// becomes the leader during the backup, so it keeps it only while that is cheap, and no erasure needs the WAL emptied.
+    pub(crate) fn release_snapshots(&self, is_leader: bool, is_erasing: bool) {
         self.held.lock().take_if(|held| {
             held.since.elapsed() > SNAPSHOT_KEPT
-                || (!is_leader && self.database.wal_bytes() > WAL_BYTES_KEPT)
+                || (!is_leader && (is_erasing || self.database.wal_bytes() > WAL_BYTES_KEPT))
         });
         self.sender.release_expired();
     }
@@ -476,6 +476,19 @@ mod tests {
         let written = Watermark { next_entry: 1, position: 5, is_seeding: false };
         partition.write(&Batch::default(), written).unwrap();
         assert!(!partition.is_awaited());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_follower_drops_the_snapshot_for_a_backup_for_an_erasure() {
+        let folder = tempfile::tempdir().unwrap();
+        let database = Database::open(&folder.path().join("view.sqlite")).unwrap();
+        let partition = Partition::new(1, database).unwrap();
+        let written = Watermark { next_entry: 1, position: 5, is_seeding: false };
+        partition.write_and_hold(&Batch::default(), written).unwrap();
+        for (is_leader, is_erasing) in [(true, true), (false, false), (false, true)] {
+            partition.release_snapshots(is_leader, is_erasing);
+            assert_eq!(partition.database.erase_wal().unwrap(), !is_leader && is_erasing);
+        }
     }
 
     #[tokio::test(start_paused = true)]

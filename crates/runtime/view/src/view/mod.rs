@@ -288,8 +288,9 @@ impl View {
     }
 
     /// See [`Partition::release_snapshots`].
-    pub(crate) fn release_snapshots(&self, partition: &Partition) {
-        partition.release_snapshots(self.peers().is_none_or(|it| it.is_leader(partition.number)));
+    pub(crate) fn release_snapshots(&self, partition: &Partition, is_erasing: bool) {
+        let is_leader = self.peers().is_none_or(|it| it.is_leader(partition.number));
+        partition.release_snapshots(is_leader, is_erasing);
     }
 
     pub(crate) fn partition(&self, number: PartitionId) -> Result<Arc<Partition>, ViewError> {
