@@ -473,7 +473,7 @@ declare! {
         /// Retention of audit log entries
         AUDIT_RETENTION: Duration = broker("audit-retention", "DURATION").default("90d");
 
-        /// Time in which deleted and expired instances leave all files of this broker
+        /// Time in which deleted and expired instances leave all files of this broker, from 10s to 365d
         ERASE_WITHIN: Duration = broker("erase-within", "DURATION").default("1d");
 
         /// Delete a document with the last instance that it belongs to, whether that is deleted, expires or is purged

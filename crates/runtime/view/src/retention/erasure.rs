@@ -86,10 +86,11 @@ pub(crate) fn is_deleted(
 pub(crate) fn deleted(
     connection: &Connection,
     sweeps: u64,
+    after: Key,
     count: usize,
 ) -> rusqlite::Result<Vec<Key>> {
-    let sql = "SELECT key FROM deleted_instance WHERE sweep <= ? ORDER BY key LIMIT ?";
-    connection.prepare_cached(sql)?.query_map((sweeps, count), |row| row.get(0))?.collect()
+    let sql = "SELECT key FROM deleted_instance WHERE sweep <= ? AND key > ? ORDER BY key LIMIT ?";
+    connection.prepare_cached(sql)?.query_map((sweeps, after, count), |row| row.get(0))?.collect()
 }
 
 /// The references that these instances had.

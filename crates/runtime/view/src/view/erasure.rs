@@ -82,13 +82,13 @@ impl DeletedInstances {
         self.partition.database.transact(|it| erasure::is_deleted(it, Some(key), self.sweeps))
     }
 
-    /// The first few of them, with the references that they had; none when all are forgotten.
+    /// The first few of them after a key, with the references that they had.
     ///
     /// # Errors
     /// When the database cannot be read.
-    pub async fn first(&self) -> Result<(Vec<Key>, Vec<DocumentReference>), ViewError> {
-        let page = self.transact(|it, sweeps| {
-            let keys = erasure::deleted(it, sweeps, ROWS_REMOVED_MIN)?;
+    pub async fn page(&self, after: Key) -> Result<(Vec<Key>, Vec<DocumentReference>), ViewError> {
+        let page = self.transact(move |it, sweeps| {
+            let keys = erasure::deleted(it, sweeps, after, ROWS_REMOVED_MIN)?;
             erasure::references(it, &keys).map(|references| (keys, references))
         });
         page.await

@@ -1,15 +1,19 @@
 //! Erases the documents of deleted instances.
 //!
 //! A document belongs to the instance that its metadata names, and to every instance whose variables refer to it. It is
-//! deleted with the last of them, unless a cluster variable refers to it. Only a deletion that a view has seen counts: an
-//! instance that is merely not found may be about to be imported. Every replica does this, so none depends on another.
+//! deleted with the last of them, unless a cluster variable refers to it, and not while a buffered message does. Only a
+//! deletion that a view has seen counts: an instance that is merely not found may be about to be imported. Every replica
+//! does this, so none depends on another.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::{Arc, Weak};
 
 use skep_documents::{Documents, Error, Header};
-use skep_engine::read::{ClusterVariableField, Condition, Search, StateQuery, StateResult, Test};
-use skep_protocol::PartitionId;
+use skep_engine::read::{
+    BufferedMessageField, ClusterVariableField, Condition, Search, StateQuery, StateResult, Test,
+};
+use skep_protocol::{Key, NO_KEY, PartitionId};
 use skep_view::{DocumentQuery, View, ViewQuery, ViewRequest};
 
 use super::{Obstacle, Pass};
@@ -33,7 +37,7 @@ async fn call<T: Send + 'static>(
 impl Pass {
     /// Returns whether there were deleted instances.
     pub(super) async fn erase_documents(
-        &self,
+        &mut self,
         view: &View,
         replicas: &[(PartitionId, u64)],
     ) -> Result<bool, Obstacle> {
@@ -41,6 +45,8 @@ impl Pass {
         for (id, _) in replicas {
             deleted.extend(view.deleted_instances(*id).await.map_err(text)?.map(|it| (*id, it)));
         }
+        // Documents that a buffered message keeps. Their instances are remembered for a later pass.
+        let mut deferred = Vec::new();
         if let Some(store) = self.documents.as_ref().filter(|_| !deleted.is_empty()) {
             let deleted = deleted.clone();
             let named = call(store, move |store, wanted| {
@@ -55,14 +61,16 @@ impl Pass {
                 };
                 Ok(store.of_instances(is_deleted, || wanted.strong_count() == 0)?)
             });
-            self.delete_unused(store, named.await?).await?;
+            deferred = self.delete_unused(store, named.await?).await?;
         }
+        let owners: BTreeSet<Key> = deferred.iter().filter_map(instance).collect();
         for (_, instances) in &deleted {
+            let mut after = NO_KEY;
             loop {
-                let (keys, mut references) = instances.first().await.map_err(text)?;
-                if keys.is_empty() {
-                    break;
-                }
+                let (mut keys, mut references) = instances.page(after).await.map_err(text)?;
+                let Some(last) = keys.last() else { break };
+                after = *last;
+                keys.retain(|it| !owners.contains(it));
                 if let Some(store) = &self.documents {
                     references.sort_by(|a, b| {
                         (&a.id, &a.hash, &a.tenant).cmp(&(&b.id, &b.hash, &b.tenant))
@@ -78,28 +86,41 @@ impl Pass {
                             })
                             .collect()
                     });
-                    self.delete_unused(store, headers.await?).await?;
+                    let kept = self.delete_unused(store, headers.await?).await?;
+                    if !kept.is_empty() {
+                        deferred.extend(kept);
+                        continue;
+                    }
                 }
                 instances.forget(keys).await.map_err(text)?;
             }
         }
+        if let Some(Header { id, .. }) = deferred.first() {
+            self.obstacles.push(format!(
+                "a buffered message refers to document {id} of a deleted instance; delete the message, or wait until it expires"
+            ));
+        }
         Ok(!deleted.is_empty())
     }
 
-    /// Deletes those of some documents that nothing keeps.
+    /// Deletes those of some documents that nothing keeps. Returns those that only buffered messages keep.
     async fn delete_unused(
         &self,
         store: &Documents,
         mut headers: Vec<Header>,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<Vec<Header>, Obstacle> {
         headers.retain(|it| !it.metadata.is_kept());
+        let mut deferred = Vec::new();
         for some in headers.chunks(DOCUMENTS_ERASED_AT_ONCE) {
             let (node, mut unused) = (RunningNode(self.node()?), some.to_vec());
+            // First, because a correlation moves a reference from a message to an instance.
+            let buffered = buffered_hashes(&node, some).await?;
             for partition in 1..=node.partitions() {
                 retain_unreferenced(&node, partition, &mut unused).await?;
             }
             retain_outside_cluster_variables(&node, &mut unused).await?;
             drop(node);
+            deferred.extend(unused.extract_if(.., |it| buffered.contains(&it.content_hash)));
             let deleted = call(store, move |store, _| {
                 let mut count = 0;
                 for header in &unused {
@@ -113,8 +134,49 @@ impl Pass {
             });
             metrics::counter!("skep_erasure_documents_total").increment(deleted.await?);
         }
-        Ok(())
+        Ok(deferred)
     }
+}
+
+/// The instance that the metadata of a document names.
+fn instance(header: &Header) -> Option<Key> {
+    header.metadata.process_instance_key.and_then(|key| u64::try_from(key).ok())
+}
+
+/// A search for one row that has the hash of one of these documents.
+fn by_hash<'a>(field: i32, test: Test, headers: impl Iterator<Item = &'a Header>) -> Search {
+    let operands = headers.map(|it| it.content_hash.as_str().into()).collect();
+    let condition = Condition { field, test: test.into(), operands, ..Condition::default() };
+    Search { conditions: vec![condition], limit: 1, ..Search::default() }
+}
+
+/// The hashes of these documents that buffered messages have, and maybe others.
+async fn buffered_hashes(
+    node: &RunningNode,
+    headers: &[Header],
+) -> Result<BTreeSet<String>, Obstacle> {
+    let failed =
+        |reason: String| format!("cannot search the buffered messages for references: {reason}");
+    let mut hashes = BTreeSet::new();
+    for partition in 1..=node.partitions() {
+        loop {
+            let unseen = headers.iter().filter(|it| !hashes.contains(&it.content_hash));
+            let search = by_hash(BufferedMessageField::ContentHash.into(), Test::In, unseen);
+            let search = Search { limit: DOCUMENTS_ERASED_AT_ONCE as u32, ..search };
+            let found =
+                node.read(partition, StateQuery::BufferedMessages(search), DOCUMENT_QUERY_TIMEOUT);
+            let StateResult::BufferedMessages(page) = found.await.map_err(text).map_err(failed)?
+            else {
+                return Err(failed("an unexpected response".to_owned()));
+            };
+            let known = hashes.len();
+            hashes.extend(page.rows.into_iter().flat_map(|it| it.content_hashes));
+            if hashes.len() == known {
+                break;
+            }
+        }
+    }
+    Ok(hashes)
 }
 
 /// Keeps those of some documents that belong to no instance of a partition.
@@ -123,8 +185,6 @@ async fn retain_unreferenced(
     partition: PartitionId,
     headers: &mut Vec<Header>,
 ) -> Result<(), Obstacle> {
-    let instance =
-        |it: &Header| it.metadata.process_instance_key.and_then(|key| u64::try_from(key).ok());
     let ids = headers.iter().map(|it| it.id.clone()).collect();
     let query = DocumentQuery { ids, instances: headers.iter().filter_map(instance).collect() };
     let request = ViewRequest { position: 0, question: Some(ViewQuery::Documents(query)) };
@@ -159,17 +219,8 @@ async fn retain_outside_cluster_variables(
     let failed =
         |reason: String| format!("cannot search the cluster variables for references: {reason}");
     while !headers.is_empty() {
-        let condition = Condition {
-            field: ClusterVariableField::Value.into(),
-            test: Test::Phrase.into(),
-            operands: headers.iter().map(|it| it.content_hash.as_str().into()).collect(),
-            ..Condition::default()
-        };
-        let query = StateQuery::ClusterVariables(Search {
-            conditions: vec![condition],
-            limit: 1,
-            ..Search::default()
-        });
+        let search = by_hash(ClusterVariableField::Value.into(), Test::Phrase, headers.iter());
+        let query = StateQuery::ClusterVariables(search);
         let found =
             node.read(1, query, DOCUMENT_QUERY_TIMEOUT).await.map_err(text).map_err(failed)?;
         let StateResult::ClusterVariables(page) = found else {

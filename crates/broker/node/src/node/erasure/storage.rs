@@ -92,7 +92,7 @@ impl Pass {
         }
         for id in ends.keys() {
             self.obstacles.push(format!(
-                "the log of partition {id}: an exporter or the view has not read it"
+                "the log of partition {id}: an exporter, a backup or the view has not read it"
             ));
         }
         Ok(())

@@ -87,7 +87,7 @@ fn exists(rest: &Http, document: &Value) -> bool {
 #[test]
 fn a_deleted_instance_leaves_every_replica_with_its_documents() {
     let _exclusive = skep_system_tests::exclusive();
-    let mut brokers = Brokers::start(3, "");
+    let mut brokers = Brokers::start(3, "--backup-dir backups");
     let rest = brokers.rest();
     deploy(&rest);
     let upload = |content, metadata| rest.upload(content, &metadata).unwrap();
@@ -116,7 +116,18 @@ fn a_deleted_instance_leaves_every_replica_with_its_documents() {
     }
     let by_value = json!({"variables": [{"name": "payer", "value": json!(KEPT).to_string()}]});
     assert_eq!(first(&rest, "process-instances", "processInstanceKey", by_value), kept);
+
+    // Every replica takes a snapshot of its view for a backup, and only the leader's is used.
+    brokers.management(0).succeed("POST", "/actuator/backups", r#"{"backupId": 1}"#).unwrap();
+    let message = json!({"name": "later", "correlationKey": "none", "timeToLive": 3_600_000, "variables": {"file": shared}});
+    let message = rest.post("/v2/messages/publication", &message).unwrap();
     delete(&rest, &kept);
+    let obstacle = format!("refers to document {}", shared["documentId"].as_str().unwrap());
+    until("the message is an obstacle", || brokers.log(0).contains(&obstacle).then_some(()));
+    until("all else is erased", || brokers.files_with(KEPT).is_empty().then_some(()));
+    assert!(exists(&rest, &shared));
+    let path = format!("/v2/buffered-messages/{}", message["messageKey"].as_str().unwrap());
+    rest.delete(&path).unwrap();
     brokers.await_erasure();
     assert_eq!(brokers.files_with(KEPT), [""; 0]);
     assert!(!exists(&rest, &shared));
