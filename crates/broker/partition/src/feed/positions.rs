@@ -35,6 +35,8 @@ struct Acknowledged {
     place: Place,
     /// Opaque data that the reader stored with the position; always empty for per-replica readers.
     note: Bytes,
+    /// For a leader-only reader: position and note of its row when this replica became the leader.
+    taken_over: (Place, Bytes),
     /// Cached, because a busy reader acknowledges thousands of times a second.
     position: Gauge,
 }
@@ -59,8 +61,8 @@ impl ReaderPositions {
             });
             let labels = [("partition", partition.clone()), ("reader", name.clone())];
             let position = gauge!("skep_reader_position", &labels);
-            let note = Bytes::new();
-            (name, Acknowledged { runs_on: reader.runs_on(), place, note, position })
+            let (note, taken_over) = Default::default();
+            (name, Acknowledged { runs_on: reader.runs_on(), place, note, taken_over, position })
         });
         Ok(Self(Mutex::new(readers.collect())))
     }
@@ -71,6 +73,10 @@ impl ReaderPositions {
 
     pub(super) fn note_of(&self, name: &str) -> Bytes {
         self.0.lock().get(name).map_or_else(Bytes::new, |reader| reader.note.clone())
+    }
+
+    pub(super) fn taken_over(&self, name: &str) -> (Place, Bytes) {
+        self.0.lock().get(name).map(|reader| reader.taken_over.clone()).unwrap_or_default()
     }
 
     /// On becoming leader, moves leader-only readers to their replicated positions. A reader that got further in an
@@ -84,9 +90,9 @@ impl ReaderPositions {
                     next: reader.next_entry,
                     position: reader.position,
                 });
+                reader.taken_over = (place, known.map(|it| it.note.clone()).unwrap_or_default());
                 if place >= reader.place {
-                    reader.place = place;
-                    reader.note = known.map_or_else(Bytes::new, |reader| reader.note.clone());
+                    (reader.place, reader.note) = reader.taken_over.clone();
                 }
             }
         }

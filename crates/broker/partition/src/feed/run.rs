@@ -290,7 +290,9 @@ struct LogReaderHandle {
 impl LogReaderHandle {
     async fn run(self) {
         while let Some(leadership) = self.wait_until_runnable().await {
-            let delivered = Arc::new(Delivered::default());
+            // It may have read entries in an earlier term whose position was not replicated.
+            let relevant_until = self.shared.positions.of(self.reader.name()).next.into();
+            let delivered = Arc::new(Delivered { relevant_until, ..Delivered::default() });
             let values = self.values.lock().clone();
             let mut feed = Box::new(Cursor {
                 shared: self.shared.clone(),
@@ -359,8 +361,7 @@ impl LogReaderHandle {
             return std::future::pending().await;
         }
         let name = self.reader.name();
-        let (mut replicated, mut replicated_note) =
-            (self.shared.positions.of(name), self.shared.positions.note_of(name));
+        let (mut replicated, mut replicated_note) = self.shared.positions.taken_over(name);
         loop {
             tokio::time::sleep(Duration::from_millis(skep_env::knob!(limits::FEED_TELL_MS))).await;
             let (place, note) =
