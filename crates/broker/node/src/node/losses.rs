@@ -34,8 +34,12 @@ impl NodeState {
     pub(super) fn not_yet_copied(&self, replica: &ReplicaHandle) -> Vec<LossKind> {
         let Some(Some(feeds)) = replica.feeds.get() else { return Vec::new() };
         let history = self.view.as_ref().map(|it| it.completeness(replica.id, feeds.log_start()));
-        let lacks_history =
-            matches!(history, Some(Completeness::Incomplete(it)) if !it.sources.is_empty());
+        let lacks_history = match history {
+            Some(Completeness::Incomplete(missing)) => !missing.sources.is_empty(),
+            // A view that has stopped does not notice a gap.
+            Some(Completeness::Closed(_)) => true,
+            Some(Completeness::Complete) | None => false,
+        };
         let lacks_backlog = !matches!(feeds.backlog(), BacklogState::Complete);
         let kinds = [(LossKind::History, lacks_history), (LossKind::Export, lacks_backlog)];
         kinds.into_iter().filter(|(_, lacks)| *lacks).map(|(kind, _)| kind).collect()
