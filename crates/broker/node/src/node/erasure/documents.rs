@@ -13,8 +13,9 @@ use skep_documents::{Documents, Error, Header};
 use skep_engine::read::{
     BufferedMessageField, ClusterVariableField, Condition, Search, StateQuery, StateResult, Test,
 };
+use skep_protocol::key::partition_of;
 use skep_protocol::{Key, NO_KEY, PartitionId};
-use skep_view::{DocumentQuery, View, ViewQuery, ViewRequest};
+use skep_view::{DeletedInstances, DocumentQuery, DocumentReference, View, ViewQuery, ViewRequest};
 
 use super::{Obstacle, Pass};
 use crate::limits::{DOCUMENT_QUERY_TIMEOUT, DOCUMENTS_ERASED_AT_ONCE};
@@ -48,45 +49,21 @@ impl Pass {
         // Documents that a buffered message keeps. Their instances are remembered for a later pass.
         let mut deferred = Vec::new();
         if let Some(store) = self.documents.as_ref().filter(|_| !deleted.is_empty()) {
-            let deleted = deleted.clone();
-            let named = call(store, move |store, wanted| {
-                let is_deleted = |key: i64| {
-                    let (key, partition) = (
-                        key.cast_unsigned(),
-                        skep_protocol::key::partition_of(key.cast_unsigned()),
-                    );
-                    let instances = deleted.iter().find(|(id, _)| *id == partition);
-                    instances
-                        .map_or(Ok(false), |(_, it)| it.contains(key).map_err(io::Error::other))
-                };
-                Ok(store.of_instances(is_deleted, || wanted.strong_count() == 0)?)
-            });
-            deferred = self.delete_unused(store, named.await?).await?;
+            let named = named_in_metadata(store, deleted.clone()).await?;
+            deferred = self.delete_unused(store, named).await?;
         }
         let owners: BTreeSet<Key> = deferred.iter().filter_map(instance).collect();
         for (_, instances) in &deleted {
             let mut after = NO_KEY;
             loop {
-                let (mut keys, mut references) = instances.page(after).await.map_err(text)?;
+                let (mut keys, references) = instances.page(after).await.map_err(text)?;
                 let Some(last) = keys.last() else { break };
                 after = *last;
                 keys.retain(|it| !owners.contains(it));
                 if let Some(store) = &self.documents {
-                    references.sort_by(|a, b| {
-                        (&a.id, &a.hash, &a.tenant).cmp(&(&b.id, &b.hash, &b.tenant))
-                    });
-                    references.dedup();
                     let now_ms = self.node()?.clock.clock().now_ms();
-                    let headers = call(store, move |store, wanted| {
-                        let references =
-                            references.iter().take_while(|_| wanted.strong_count() > 0);
-                        references
-                            .filter_map(|it| {
-                                store.referenced(&it.id, &it.hash, &it.tenant, now_ms).transpose()
-                            })
-                            .collect()
-                    });
-                    let kept = self.delete_unused(store, headers.await?).await?;
+                    let headers = referenced(store, references, now_ms).await?;
+                    let kept = self.delete_unused(store, headers).await?;
                     if !kept.is_empty() {
                         deferred.extend(kept);
                         continue;
@@ -136,6 +113,37 @@ impl Pass {
         }
         Ok(deferred)
     }
+}
+
+/// The documents whose metadata names one of these instances.
+async fn named_in_metadata(
+    store: &Documents,
+    deleted: Vec<(PartitionId, DeletedInstances)>,
+) -> Result<Vec<Header>, Obstacle> {
+    let is_deleted = move |key: i64| {
+        let key = key.cast_unsigned();
+        let instances = deleted.iter().find(|(id, _)| *id == partition_of(key));
+        instances.map_or(Ok(false), |(_, it)| it.contains(key).map_err(io::Error::other))
+    };
+    call(store, |store, wanted| Ok(store.of_instances(is_deleted, || wanted.strong_count() == 0)?))
+        .await
+}
+
+/// The documents that these references give access to.
+async fn referenced(
+    store: &Documents,
+    mut references: Vec<DocumentReference>,
+    now_ms: i64,
+) -> Result<Vec<Header>, Obstacle> {
+    references.sort_by(|a, b| (&a.id, &a.hash, &a.tenant).cmp(&(&b.id, &b.hash, &b.tenant)));
+    references.dedup();
+    let headers = call(store, move |store, wanted| {
+        let references = references.iter().take_while(|_| wanted.strong_count() > 0);
+        references
+            .filter_map(|it| store.referenced(&it.id, &it.hash, &it.tenant, now_ms).transpose())
+            .collect()
+    });
+    headers.await
 }
 
 /// The instance that the metadata of a document names.
