@@ -1,6 +1,6 @@
 # Builds the same image as `cargo xtask dist`, without a local toolchain. In the repository's root:
 #
-#   docker build --file deploy/docker/Dockerfile --tag skep:0.1.0 .
+#   docker build --file deploy/docker/Dockerfile --tag skep:0.1.4 .
 
 FROM docker.io/library/node:22-bookworm-slim AS node
 

@@ -8,7 +8,7 @@
 name: skep
 
 x-container: &container
-  image: ${SKEP_IMAGE:-skep:0.1.0}
+  image: ${SKEP_IMAGE:-skep:0.1.4}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
