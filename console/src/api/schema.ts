@@ -702,6 +702,10 @@ export interface Broker {
   port: number;
   partitions: Partition[];
   version: string;
+  /**
+   * A Skep extension: its own version and commit. `version` is that of the API.
+   */
+  skepVersion: string | null;
 }
 export interface Partition {
   partitionId: number;

@@ -29,6 +29,7 @@ EXTENSIONS = {
     "incidentKey": {"storageOrdinal"},
     "jobKind": {"dueDate"},
     "isMultiTenancyEnabled": {"isTenantsApiEnabled"},
+    "brokerId": {"skepVersion"},
     "canLogout": {"isCamundaGroupsEnabled"},
     "changeId": {"restorePoint", "isCommitted", "failureReason"},
     "partitionsToRestore": {"problem"},

@@ -14,6 +14,7 @@
 //! This crate never knows the domain: no records, process models or process instances.
 
 mod background;
+pub mod build;
 pub mod cgroup;
 mod clock;
 pub mod descriptors;

@@ -33,6 +33,8 @@ responses! {
         pub port: i64,
         pub partitions: Vec<Partition>,
         pub version: String,
+        /// A Skep extension: its own version and commit. `version` is that of the API.
+        pub skep_version: Option<String>,
     }
 
     pub struct Partition {

@@ -1,4 +1,4 @@
-//! The `skep` binary: the allocator, and a call of `skep-commands`.
+//! The `skep` binary: the allocator, the commit, and a call of `skep-commands`.
 //!
 //! Nothing else belongs here. This crate's optimisation level is that of the whole link, so it is the highest, while
 //! the commands are optimised for size.
@@ -10,5 +10,5 @@
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> std::process::ExitCode {
-    skep_commands::run()
+    skep_commands::run(option_env!("SKEP_BUILD_COMMIT"))
 }

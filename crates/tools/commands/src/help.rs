@@ -8,6 +8,7 @@ use std::io::{IsTerminal, Write};
 use std::process::exit;
 
 use clap::{Command, CommandFactory, FromArgMatches};
+use skep_env::build;
 
 use crate::Cli;
 use crate::connection::SECURITY_HEADING;
@@ -42,7 +43,9 @@ const CLUSTER_GROUPS: &[Group] = &[
 
 /// Parses the arguments; prints help or a usage error and exits where clap would.
 pub(crate) fn parse() -> Cli {
-    let root = without_client_flags(Cli::command(), std::env::args_os().nth(1).as_deref());
+    let version: &str = format!("{} ({})", build::VERSION, build::commit()).leak();
+    let root = Cli::command().version(version);
+    let root = without_client_flags(root, std::env::args_os().nth(1).as_deref());
     let parsed = with_whole_lines(with_groups(root)).try_get_matches();
     parsed.and_then(|matches| Cli::from_arg_matches(&matches)).unwrap_or_else(|error| {
         let text = error.render();

@@ -65,9 +65,12 @@ Examples:
   skep deploy order.bpmn && skep create instance order --variables '{\"items\": 3}'
   skep --output json create instance order | jq -r .processInstanceKey";
 
-/// Runs the command in the arguments of this process.
+/// Runs the command in the arguments of this process. `commit` is that of the build, if it is known.
 #[must_use]
-pub fn run() -> ExitCode {
+pub fn run(commit: Option<&'static str>) -> ExitCode {
+    if let Some(commit) = commit {
+        skep_env::build::set_commit(commit);
+    }
     skep_terminal::output::set_hint_rewriter(hints::with_connection);
     let Cli { connection, output: format, command } = help::parse();
     let cx = Context { connection, format };

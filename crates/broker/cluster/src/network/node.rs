@@ -150,7 +150,7 @@ impl Cluster {
         Hello {
             protocol: PROTOCOL_VERSION,
             protocol_min: PROTOCOL_VERSION_MIN,
-            version: env!("CARGO_PKG_VERSION").to_owned(),
+            version: skep_env::build::full_version(),
             cluster_id: self.parts.cluster_id.clone(),
             name: self.parts.name,
             incarnation: self.parts.incarnation,

@@ -210,7 +210,7 @@ impl RunningNode {
         let broker = BrokerStatus {
             node_id: self.0.layout.node_id.unwrap_or(0),
             client_address: self.0.layout.client_address.clone(),
-            version: env!("CARGO_PKG_VERSION").to_owned(),
+            version: skep_env::build::full_version(),
             partitions: members.iter().map(|replica| replica.status.read()).collect(),
         };
         Topology {

@@ -16,7 +16,7 @@ impl NodeState {
         let alone = || {
             let node = ConnectedNode {
                 address: self.layout.client_address.clone(),
-                version: env!("CARGO_PKG_VERSION").to_owned(),
+                version: skep_env::build::full_version(),
                 levels: self.features.levels(),
                 is_healthy: true,
             };

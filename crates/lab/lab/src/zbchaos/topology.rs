@@ -55,7 +55,6 @@ pub(super) fn table(topology: &Topology) -> Vec<String> {
 }
 
 pub(super) fn version(context: &Context) -> Result<(), Failure> {
-    let commit = option_env!("SKEP_COMMIT").unwrap_or("unknown");
-    let commit: String = commit.chars().take(8).collect();
-    context.info(&format!("zbchaos {} (commit: {commit})", env!("CARGO_PKG_VERSION")))
+    let (version, commit) = (skep_env::build::VERSION, skep_env::build::commit());
+    context.info(&format!("zbchaos {version} (commit: {commit:.8})"))
 }

@@ -63,6 +63,16 @@ impl RestArgs {
         ApiClient::rest(&server, timeout).ok()?.get(path).ok()
     }
 
+    /// The same with credentials.
+    pub fn get_optional(
+        &self,
+        connection: &ConnectionArgs,
+        path: &str,
+        timeout: Duration,
+    ) -> Option<Value> {
+        ApiClient::rest(&self.find(connection, timeout).ok()??, timeout).ok()?.get(path).ok()
+    }
+
     /// The REST API that the settings or the gateway name.
     fn find(
         &self,

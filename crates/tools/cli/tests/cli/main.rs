@@ -29,5 +29,6 @@ mod server;
 mod testbench;
 mod traces;
 mod upgrade;
+mod version;
 mod waits;
 mod zbctl;

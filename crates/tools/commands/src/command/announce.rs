@@ -64,7 +64,7 @@ impl Banner<'_> {
         has_console: bool,
         took_ms: u64,
     ) -> String {
-        let (role, version) = (self.role, env!("CARGO_PKG_VERSION"));
+        let (role, version) = (self.role, skep_env::build::full_version());
         let (grpc, management) = (reachable(addresses.grpc), reachable(addresses.management));
         let missing = if has_console { "" } else { "  (not included in this build)" };
         let has_tls = addresses.has_tls;

@@ -1,5 +1,6 @@
 //! `skep status`: the topology.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
@@ -7,6 +8,7 @@ use serde_json::{Value, json};
 use skep_client::AccessProblem;
 use skep_client::proto::{BrokerInfo, TopologyResponse};
 use skep_rest_model::KnownError;
+use skep_rest_model::cluster::Topology;
 use skep_rest_model::management::cluster::{Upgrade, Zones};
 use skep_terminal::http::{ApiClient, typed};
 
@@ -18,8 +20,8 @@ use crate::output::{Format, note, print_line, rows_as_table};
 /// Timeout of a management request.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Timeout of the optional session request: a firewall that drops the REST port must not stall the command.
-const SESSION_TIMEOUT: Duration = Duration::from_secs(1);
+/// Timeout of an optional REST request: a firewall that drops the REST port must not stall the command.
+const REST_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 #[command(
@@ -43,7 +45,7 @@ impl StatusArgs {
         if usize::try_from(size).is_ok_and(|size| connected < size) {
             note!("warning: only {connected} of {size} brokers are reachable");
         }
-        let session = self.rest.get_public(&cx.connection, "/console/api/session", SESSION_TIMEOUT);
+        let session = self.rest.get_public(&cx.connection, "/console/api/session", REST_TIMEOUT);
         if let Some(is_exposed) = session.and_then(|session| session["exposed"].as_bool()) {
             json["exposed"] = is_exposed.into();
             if is_exposed {
@@ -53,6 +55,8 @@ impl StatusArgs {
                 );
             }
         }
+        let versions = self.skep_versions(&cx.connection);
+        add_versions(json["brokers"].as_array_mut().into_iter().flatten(), "nodeId", &versions);
         let field = |name| {
             Ok::<_, Failure>(self.actuator(&cx.connection, name)?.map(|it| it[name].clone()))
         };
@@ -90,9 +94,7 @@ impl StatusArgs {
             topology.partitions_count,
             topology.replication_factor
         ))?;
-        let rows: Vec<Value> = topology.brokers.iter().flat_map(partition_rows).collect();
-        let columns = ["node", "address", "version", "partition", "role", "health"];
-        print_line(&rows_as_table(&columns, &rows))?;
+        print_line(&broker_table(&topology, &versions))?;
         if let Some(upgrade) = &upgrade {
             print_line(&upgrade_text(&typed(upgrade)?))?;
         }
@@ -128,6 +130,14 @@ impl StatusArgs {
             }
             None => Ok(()),
         }
+    }
+
+    /// Skep's version of each broker, which only the REST topology has. Empty if that cannot be read.
+    fn skep_versions(&self, connection: &ConnectionArgs) -> BTreeMap<i64, String> {
+        let topology = self.rest.get_optional(connection, "/v2/topology", REST_TIMEOUT);
+        let topology = topology.and_then(|it| typed::<Topology>(&it).ok());
+        let brokers = topology.into_iter().flat_map(|it| it.brokers);
+        brokers.filter_map(|it| Some((it.node_id, it.skep_version?))).collect()
     }
 
     /// The response of `/actuator/NAME`; `None` without `--management`, or without the permission.
@@ -191,6 +201,27 @@ fn topology_json(topology: &TopologyResponse) -> Value {
         "replicationFactor": topology.replication_factor,
         "brokers": brokers,
     })
+}
+
+/// Adds `skepVersion` to objects whose member `id` names a broker.
+fn add_versions<'a>(
+    rows: impl Iterator<Item = &'a mut Value>,
+    id: &str,
+    versions: &BTreeMap<i64, String>,
+) {
+    for row in rows {
+        if let Some(version) = row[id].as_i64().and_then(|it| versions.get(&it)) {
+            row["skepVersion"] = version.as_str().into();
+        }
+    }
+}
+
+fn broker_table(topology: &TopologyResponse, versions: &BTreeMap<i64, String>) -> String {
+    let mut rows: Vec<Value> = topology.brokers.iter().flat_map(partition_rows).collect();
+    add_versions(rows.iter_mut(), "node", versions);
+    let mut columns = vec!["node", "address", "version", "partition", "role", "health"];
+    columns.extend((!versions.is_empty()).then_some("skepVersion"));
+    rows_as_table(&columns, &rows)
 }
 
 /// A row for each partition of a broker; a broker without any still gets one.

@@ -78,7 +78,9 @@ impl Gateway {
 
 /// Whether all nodes run one release, at its highest feature level; `None` if only an unknown node could tell.
 pub(crate) fn is_upgraded(status: &UpgradeStatus) -> Option<bool> {
-    let versions: Vec<_> = status.nodes.iter().filter_map(|it| it.version.as_ref()).collect();
+    // Builds of one release may differ in their build metadata.
+    let versions: Vec<_> =
+        status.nodes.iter().filter_map(|it| it.version.as_ref()?.split('+').next()).collect();
     if !status.nodes.iter().any(|it| it.version.is_some() && it.node.starts_with("node")) {
         return None;
     }
@@ -102,6 +104,7 @@ mod tests {
         for (feature_level, nodes, expected) in [
             (3, &[("node 0", new), ("gateway 1", new)][..], Some(true)),
             (3, &[("node 0", new), ("gateway 1", old)], Some(false)),
+            (3, &[("node 0", new), ("node 1", Some("0.2.0+0123456789ab"))], Some(true)),
             (2, &[("node 0", new), ("node 1", None)], Some(false)),
             (3, &[("node 0", new), ("node 1", None)], None),
             (1, &[("gateway 1", new)], None),

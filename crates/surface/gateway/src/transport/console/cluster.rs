@@ -19,7 +19,6 @@ use crate::json::{Json, saturate};
 use crate::limits::CONSOLE_QUERY_TIMEOUT;
 use crate::service::query::workers::{self, OpenJobsCache, Workload, Workloads};
 use crate::service::{Scope, distributions};
-use crate::version::SKEP_VERSION;
 
 /// Parts that time out, are partial or may be stale are listed in `missing`: this page is needed most during an outage.
 pub(super) async fn cluster(
@@ -45,7 +44,7 @@ pub(super) async fn cluster(
     let backups =
         reports.values().flatten().find_map(|it| it.restorability.clone()).unwrap_or_default();
     Ok(Json::of(&ClusterPage {
-        version: SKEP_VERSION.to_owned(),
+        version: skep_env::build::full_version(),
         cluster_size: topology.cluster_size.into(),
         partitions_count: topology.partition_count.into(),
         brokers: brokers(&topology, &reports),

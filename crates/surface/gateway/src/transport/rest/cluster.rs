@@ -109,6 +109,7 @@ fn broker(status: &BrokerStatus, config: Option<&ClusterConfig>, gateway: &Gatew
         port: address.port.into(),
         partitions: partitions.collect(),
         version: COMPATIBLE_VERSION.to_owned(),
+        skep_version: non_empty(&status.version),
     }
 }
 

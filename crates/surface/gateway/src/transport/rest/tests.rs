@@ -143,7 +143,10 @@ async fn the_topology_has_every_field() {
             ]
         );
         let broker = &body["brokers"][0];
-        assert_eq!(fields(broker), ["nodeId", "brokerId", "host", "port", "partitions", "version"]);
+        assert_eq!(
+            fields(broker),
+            ["nodeId", "brokerId", "host", "port", "partitions", "version", "skepVersion"]
+        );
         assert_eq!(
             broker["partitions"],
             json!([
