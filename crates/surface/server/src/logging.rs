@@ -10,6 +10,7 @@ use tracing::{Event, Subscriber};
 use tracing_subscriber::filter::EnvFilter;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::{FormatTime, SystemTime};
+use tracing_subscriber::fmt::writer::BoxMakeWriter;
 use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields};
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::registry::LookupSpan;
@@ -18,7 +19,9 @@ use tracing_subscriber::{Layer, reload};
 
 use skep_config::{CommonConfig, LogFormat};
 use skep_terminal::failure::Failure;
+use skep_terminal::systemd::is_stderr_journal;
 
+use crate::journal::Journal;
 use crate::logger_aliases::resolve_aliases;
 
 /// Installs the global subscriber, logs the configuration's warnings, and returns the handle that changes log levels.
@@ -37,9 +40,13 @@ pub fn start(config: &CommonConfig) -> Result<LogControl, Failure> {
 /// A subscriber is installed already.
 pub fn install(level: LogLevel, format: LogFormat) -> Result<LogControl, Failure> {
     let (filter, handle) = reload::Layer::new(EnvFilter::default());
+    let writer = if is_stderr_journal() {
+        BoxMakeWriter::new(Journal)
+    } else {
+        BoxMakeWriter::new(io::stderr)
+    };
     // A closed terminal must not make a logging thread panic.
-    let output =
-        tracing_subscriber::fmt::layer().with_writer(io::stderr).log_internal_errors(false);
+    let output = tracing_subscriber::fmt::layer().with_writer(writer).log_internal_errors(false);
     let output = match format {
         LogFormat::Text => output.with_ansi(io::stderr().is_terminal()).boxed(),
         LogFormat::Json => output.event_format(Stackdriver).boxed(),

@@ -18,5 +18,6 @@ pub mod output;
 pub mod print;
 pub mod server;
 pub mod signals;
+pub mod systemd;
 pub mod table;
 pub mod variables;

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use crate::failure::Failure;
 use crate::print::{note, print_line, printable};
+use crate::systemd::Priority;
 use crate::table::{fields_as_table, rows_as_table};
 
 static HINT_REWRITER: OnceLock<fn(&str) -> String> = OnceLock::new();
@@ -61,13 +62,15 @@ impl Format {
     pub fn failed(self, failure: &Failure) -> ExitCode {
         let message = placed(failure.message().trim_end());
         let advice = placed(failure.advice());
-        match self {
-            _ if matches!(failure, Failure::Said(_)) => {}
-            Self::Table => note!("error: {}\n{advice}", printable(&message)),
+        let text = match self {
+            Self::Table => format!("error: {}\n{advice}", printable(&message)),
             Self::Json => {
                 let error = json!({"kind": failure.kind(), "message": message, "advice": advice});
-                note!("{}", json!({"error": error}));
+                json!({"error": error}).to_string()
             }
+        };
+        if !matches!(failure, Failure::Said(_)) {
+            note!("{}", Priority::Error.for_stderr(text));
         }
         ExitCode::from(failure.exit_code())
     }

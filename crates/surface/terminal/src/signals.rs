@@ -4,12 +4,13 @@ use skep_env::is_hangup_ignored;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::failure::Failure;
+use crate::systemd;
 
 /// The handlers of these signals.
 pub struct StopSignals {
     terminate: Signal,
     interrupt: Signal,
-    /// `None` under `nohup`, so that the program outlives its terminal.
+    /// `None` under `nohup`, so that the program outlives its terminal, and in a service.
     hangup: Option<Signal>,
 }
 
@@ -20,10 +21,12 @@ impl StopSignals {
             signal(kind)
                 .map_err(|error| Failure::Local(format!("cannot install signal handlers: {error}")))
         };
+        let hangup = if is_hangup_ignored() { None } else { Some(listen(SignalKind::hangup())?) };
         Ok(Self {
             terminate: listen(SignalKind::terminate())?,
             interrupt: listen(SignalKind::interrupt())?,
-            hangup: if is_hangup_ignored() { None } else { Some(listen(SignalKind::hangup())?) },
+            // To a daemon it means "reload", not "stop". Tokio's handler stays installed, and discards it.
+            hangup: hangup.filter(|_| !systemd::is_service()),
         })
     }
 

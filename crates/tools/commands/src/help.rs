@@ -9,6 +9,7 @@ use std::process::exit;
 
 use clap::{Command, CommandFactory, FromArgMatches};
 use skep_env::build;
+use skep_terminal::systemd::Priority;
 
 use crate::Cli;
 use crate::connection::SECURITY_HEADING;
@@ -59,7 +60,7 @@ pub(crate) fn parse() -> Cli {
         let text = text.replace(NO_BREAK_SPACE, " ");
         // A closed pipe is no error here.
         let _ = if error.use_stderr() {
-            std::io::stderr().write_all(text.as_bytes())
+            std::io::stderr().write_all(Priority::Error.for_stderr(text).as_bytes())
         } else {
             std::io::stdout().write_all(text.as_bytes())
         };

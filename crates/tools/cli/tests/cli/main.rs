@@ -25,6 +25,7 @@ mod proxy;
 mod repeated_imports;
 mod restore;
 mod server;
+mod systemd;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod testbench;
 mod traces;

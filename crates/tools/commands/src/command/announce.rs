@@ -5,6 +5,7 @@ use std::time::Instant;
 use skep_config::{CommonConfig, LogFormat};
 use skep_gateway::server::{BoundAddresses, scheme};
 use skep_server::{Server, reachable};
+use skep_terminal::systemd;
 
 use crate::connection::GRPC_PORT_DEFAULT;
 use crate::failure::Failure;
@@ -89,6 +90,9 @@ impl Banner<'_> {
             );
         } else if is_exposed && is_plaintext {
             text += "\n  Credentials cross the network unencrypted: these ports have no TLS (--tls-cert).\n";
+        }
+        if systemd::is_service() {
+            return text;
         }
         let is_default = grpc.port() == GRPC_PORT_DEFAULT && !has_tls.grpc;
         let address = if is_default { String::new() } else { format!(" --address {grpc_url}") };

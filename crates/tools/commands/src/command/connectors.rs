@@ -76,6 +76,7 @@ impl ConnectorsArgs {
             "Connectors are running for {}, with webhooks at http://{address}/inbound/",
             gateway.url()
         ))?;
+        skep_terminal::systemd::notify_ready();
         listen(listener, connectors.webhooks(), stop.first()).await;
         connectors.drain().await;
         Ok(())

@@ -112,6 +112,7 @@ pub(super) async fn serve_until_stopped(
     mut server: Server,
     stop: &mut StopSignals,
 ) -> Result<(), Failure> {
+    skep_terminal::systemd::notify_ready();
     let failure = loop {
         tokio::select! {
             biased;
