@@ -58,6 +58,7 @@ mod tests;
 mod tls;
 mod traces;
 mod values;
+mod writable;
 
 pub use access::{AccessConfig, Auth, ClientAuthentication, ClockSkew};
 pub use backup::{BackupConfig, BackupInterval, BackupLocation, BackupSchedule};
@@ -80,3 +81,4 @@ pub use report::{EffectiveValue, Origin, Problem, Report, Source};
 pub use tls::{ClientAuthMode, ClusterTlsMode, PemFile, TlsConfig};
 pub use traces::{OtlpUrl, TraceConfig};
 pub use values::{ByteSize, HostPort, LogFormat, Peers, Secret, WhenFull};
+pub use writable::{Unwritable, check_writable};

@@ -8,12 +8,13 @@ use skep_broker_api::{ClusterConfig, GatewayConfig, Identity, IdentityError, Sto
 use skep_env::OsDisk;
 
 use crate::broker::ServerConfig;
-use crate::declaration::Role;
+use crate::declaration::{Declaration, Role};
 use crate::flags::AnyOptions;
 use crate::gateway::GatewaySettings;
 use crate::report::Report;
 use crate::resolver::Resolver;
 use crate::settings::*;
+use crate::writable::check_writable;
 
 /// Resolves and validates the settings of a server. Opens no port and writes no file.
 #[must_use]
@@ -31,7 +32,9 @@ pub fn inspect(
             check_replication(&mut resolver, &config);
             if !config.in_memory && resolver.are_valid(&[&DATA_DIR, &IN_MEMORY]) {
                 check_data_folder(&mut resolver, &config);
+                warn_unless_writable(&mut resolver, &DATA_DIR, &config.data_dir);
             }
+            check_backup_folder(&mut resolver);
         }
         Role::Gateway => {
             let GatewaySettings { brokers, cluster_id, common } =
@@ -40,8 +43,27 @@ pub fn inspect(
             check_contact_points(&mut resolver, brokers, &cluster_id);
         }
     }
+    if let Some(folder) = resolver.get(&DOCUMENTS_DIR) {
+        warn_unless_writable(&mut resolver, &DOCUMENTS_DIR, &folder);
+    }
     check_ports(&mut resolver);
     resolver.finish()
+}
+
+/// Only a warning, because the server may run as another user.
+fn warn_unless_writable(resolver: &mut Resolver, setting: &Declaration, folder: &Path) {
+    if let Err(problem) = check_writable(folder) {
+        resolver.warn(setting, problem);
+    }
+}
+
+/// An error, because the server starts anyway, and it would show only at the first backup.
+fn check_backup_folder(resolver: &mut Resolver) {
+    match resolver.get(&BACKUP_DIR).and_then(|it| check_writable(&it).err()) {
+        Some(problem) if problem.is_only_missing() => resolver.warn(&BACKUP_DIR, problem),
+        Some(problem) => resolver.reject(&[&BACKUP_DIR], problem),
+        None => {}
+    }
 }
 
 fn check_ports(resolver: &mut Resolver) {

@@ -20,6 +20,8 @@ pub enum KnownError {
     ResultTimeout,
     /// The node runs without `--chaos`.
     FaultsDisabled,
+    /// The backup store fails, so this 503 may need an operator.
+    BackupStore,
 }
 
 impl KnownError {
@@ -33,6 +35,7 @@ impl KnownError {
             Self::NoDocumentTenants => "unknown field `tenantId`",
             Self::ResultTimeout => "process instance '",
             Self::FaultsDisabled => "Fault injection is disabled",
+            Self::BackupStore => "backup store cannot be used",
         }
     }
 
@@ -64,6 +67,7 @@ mod tests {
             (NoDocumentTenants, "unknown field `tenantId`, expected `contentHash`"),
             (ResultTimeout, "Expected process instance '1' to complete within 5 ms, but"),
             (FaultsDisabled, "Fault injection is disabled on this node; start it with --chaos"),
+            (BackupStore, "the backup store cannot be used: Permission denied (os error 13)"),
         ];
         for (expected, message) in released {
             for (error, _) in released {

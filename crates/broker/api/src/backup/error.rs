@@ -74,6 +74,10 @@ impl BackupError {
     pub fn store(error: &io::Error) -> Self {
         let reason = if RemoteError::caused(error) {
             error.to_string()
+        } else if error.kind() == io::ErrorKind::ReadOnlyFilesystem {
+            format!(
+                "{error}; mount the folder writable, or under systemd add it to ReadWritePaths="
+            )
         } else {
             format!("{error}; check the folder, its disk and its permissions")
         };

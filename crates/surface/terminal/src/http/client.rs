@@ -139,6 +139,8 @@ pub fn read_answer(status: u16, text: &str, advice: Advice) -> Result<Value, Fai
     };
     let advice = if detail.starts_with(KnownError::NoSuchPath.phrase()) {
         "This is not the management port, which is 9600 by default."
+    } else if status == 503 && KnownError::BackupStore.is_in(&detail) {
+        "Make the store available to every broker, then run the command again."
     } else {
         advice(status)
     };

@@ -85,3 +85,21 @@ fn a_large_sort_and_a_trial_restore_need_only_the_data_volume() {
         .unwrap();
     assert!(verified.status.success(), "{verified:?}");
 }
+
+#[test]
+fn a_read_only_backup_folder_is_reported_with_its_remedy() {
+    let (folder, backups) = (tempfile::tempdir().unwrap(), tempfile::tempdir_in("/tmp").unwrap());
+    let volume = folder.path().to_owned();
+    if !on_read_only_root(&volume, "true").status().is_ok_and(|status| status.success()) {
+        return skep_testing::skip("needs mount namespaces");
+    }
+    let flags = ["--backup-dir", backups.path().to_str().unwrap()];
+    let checked =
+        on_read_only_root(&volume, SKEP).args(["config", "check"]).args(flags).output().unwrap();
+    assert_eq!(checked.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&checked.stdout).contains("ReadWritePaths"), "{checked:?}");
+
+    let server = Server::start_by(on_read_only_root(&volume, SKEP), folder, &flags);
+    let error = String::from_utf8(server.skep(&["backup", "create", "1"]).stderr).unwrap();
+    assert!(error.contains("ReadWritePaths") && !error.contains("Retry"), "{error}");
+}
