@@ -16,6 +16,7 @@ mod models;
 mod output;
 #[cfg(all(test, feature = "lab", target_os = "linux"))]
 mod reference;
+mod scratch;
 mod search;
 mod spelling;
 

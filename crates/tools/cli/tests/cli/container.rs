@@ -103,3 +103,17 @@ fn a_read_only_backup_folder_is_reported_with_its_remedy() {
     let error = String::from_utf8(server.skep(&["backup", "create", "1"]).stderr).unwrap();
     assert!(error.contains("ReadWritePaths") && !error.contains("Retry"), "{error}");
 }
+
+#[test]
+fn the_demo_needs_only_the_data_volume_and_leaves_it_empty() {
+    let volume = tempfile::tempdir().unwrap();
+    if !on_read_only_root(volume.path(), "true").status().is_ok_and(|status| status.success()) {
+        return skep_testing::skip("needs mount namespaces");
+    }
+    let data = volume.path().join("data");
+    std::fs::create_dir(&data).unwrap();
+    let demo = ["demo", "--seconds", "1", "--orders", "1"];
+    let output = on_read_only_root(volume.path(), SKEP).args(demo).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(std::fs::read_dir(data).unwrap().count(), 0);
+}

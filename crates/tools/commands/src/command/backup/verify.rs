@@ -104,13 +104,8 @@ impl VerifyArgs {
 
 /// A temporary folder in the one that `--scratch-dir` names.
 pub(super) fn scratch_in(named: Option<&PathBuf>) -> Result<tempfile::TempDir, Failure> {
-    let create =
-        |parent: &PathBuf| tempfile::Builder::new().prefix("skep-verify-").tempdir_in(parent);
-    let parent = named.cloned().unwrap_or_else(std::env::temp_dir);
-    // In a container with a read-only root, only the data folder is writable.
-    let data = std::env::var_os("SKEP_DATA_DIR").filter(|_| named.is_none());
-    let in_data = || create(&PathBuf::from(data?)).ok();
-    create(&parent).or_else(|error| in_data().ok_or(error)).map_err(|error| {
+    crate::scratch::folder("skep-verify-", named.map(PathBuf::as_path)).map_err(|error| {
+        let parent = named.cloned().unwrap_or_else(std::env::temp_dir);
         let reason = format!("cannot create a folder in {}: {}", parent.display(), error.kind());
         Failure::guided(2, reason, "Name an existing, writable folder with --scratch-dir.")
     })

@@ -71,7 +71,7 @@ impl DemoArgs {
         if !self.keep {
             options = options.or(&REST_PORT, "0").or(&GRPC_PORT, "0").or(&MANAGEMENT_PORT, "0");
         }
-        let temporary = || tempfile::Builder::new().prefix("skep-demo-").tempdir();
+        let temporary = || crate::scratch::folder("skep-demo-", None);
         let folder = (!options.has(&DATA_DIR)).then(temporary).transpose().map_err(|error| {
             Failure::Local(format!("cannot create a temporary folder: {error}; set --data-dir"))
         })?;
