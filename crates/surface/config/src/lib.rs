@@ -19,7 +19,7 @@
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
 //! | `tls` | the TLS of each port and between nodes, and the TLS settings that Skep lacks |
 //! | `traces` | trace export, from the standard `OTEL_` variables |
-//! | `preflight`, `report` | what `skep config` checks and prints |
+//! | `preflight`, `writable`, `report` | what `skep config` checks and prints |
 //! | `management` | where `skep health` finds the management port |
 //! | `redact` | keeps credentials out of output |
 //!

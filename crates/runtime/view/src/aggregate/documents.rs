@@ -39,6 +39,38 @@ pub(crate) fn backfill(connection: &Connection) -> rusqlite::Result<bool> {
     Ok(next.is_some())
 }
 
+/// Whether the documents of deleted instances are erased, while some references are not known yet.
+fn awaits_backfill(connection: &Connection) -> rusqlite::Result<bool> {
+    let sql = "SELECT 1 FROM erasure WHERE erases_documents AND unscanned_from IS NOT NULL";
+    connection.prepare_cached(sql)?.exists([])
+}
+
+/// Adds the references of an instance that is deleted before the backfill has reached it.
+pub(crate) fn backfill_instance(connection: &Connection, instance: Key) -> rusqlite::Result<()> {
+    if !awaits_backfill(connection)? {
+        return Ok(());
+    }
+    // An earlier schema has no packed rows.
+    let mut values = connection.prepare_cached(
+        "SELECT value FROM variable_span s CROSS JOIN variable_row v ON v.key BETWEEN s.first AND s.first + s.more
+         WHERE s.owner = ?1 AND v.key - v.distance = ?1
+         UNION ALL SELECT value FROM old_variable WHERE instance = ?1 AND instance != 0",
+    )?;
+    let mut rows = values.query([instance])?;
+    while let Some(row) = rows.next()? {
+        add(connection, instance, row.get_ref(0)?.as_str_or_null()?.unwrap_or_default())?;
+    }
+    Ok(())
+}
+
+/// The same for all instances, before a purge.
+pub(crate) fn finish_backfill(connection: &Connection) -> rusqlite::Result<()> {
+    while awaits_backfill(connection)? {
+        backfill(connection)?;
+    }
+    Ok(())
+}
+
 fn add(connection: &Connection, instance: Key, json: &str) -> rusqlite::Result<()> {
     for (id, hash) in references(json) {
         connection.prepare_cached(INSERT)?.execute((instance, id, hash))?;
@@ -46,10 +78,17 @@ fn add(connection: &Connection, instance: Key, json: &str) -> rusqlite::Result<(
     Ok(())
 }
 
+/// A variable can be nested more deeply than serde_json allows by default. Its conversion to JSON has limited the depth.
+fn parse_variable(json: &str) -> Option<Value> {
+    let mut parser = serde_json::Deserializer::from_str(json);
+    parser.disable_recursion_limit();
+    parser.into_iter().next()?.ok()
+}
+
 /// The id and the content hash of each reference in a value, at any depth.
 fn references(json: &str) -> Vec<(String, String)> {
     let mut found = Vec::new();
-    let parsed = json.contains(MARKER).then(|| serde_json::from_str(json).ok());
+    let parsed = json.contains(MARKER).then(|| parse_variable(json));
     let mut pending = Vec::from_iter(parsed.flatten());
     while let Some(value) = pending.pop() {
         match value {
@@ -75,6 +114,14 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_reference_is_found_at_the_greatest_depth_of_a_variable() {
+        let reference = json!({MARKER: "camunda", "documentId": "a", "contentHash": "h"});
+        let [open, close] =
+            ["[", "]"].map(|it| it.repeat(skep_feel::limits::VALUE_DEPTH_MAX.into()));
+        assert_eq!(references(&format!("{open}{reference}{close}")), [("a".into(), "h".into())]);
+    }
 
     #[test]
     fn references_are_found_in_lists_objects_and_texts() {

@@ -134,6 +134,7 @@ mod tests {
     use crate::batch::Watermark;
     use crate::batch::variables::Identity;
     use crate::entity::ProcessInstance;
+    use crate::retention::erasure::{references, set_erases_documents};
     use crate::term::{term, variables_with};
 
     /// Instances with a variable of a name of their own, and one with a common name.
@@ -200,6 +201,31 @@ mod tests {
                     "seed {seed}"
                 );
             }
+        }
+    }
+
+    #[test]
+    fn an_instance_that_goes_before_the_backfill_reaches_it_leaves_its_references() {
+        let reference = r#"{"camunda.document.type":"camunda","documentId":"d","contentHash":"h"}"#;
+        let last = 3 * VARIABLES_SCANNED as Key + 3;
+        let written = Watermark { next_entry: 1, position: 1, is_seeding: false };
+        let deletion = Batch { deleted: [last].into_iter().collect(), ..Batch::default() };
+        for removal in [deletion, Batch { is_purge: true, ..Batch::default() }] {
+            let (database, mut batch) = (Database::in_memory().unwrap(), Batch::default());
+            for key in (3..=last).step_by(3) {
+                batch.process_instances.row(key).started = Some(1);
+                let identity =
+                    Identity { key: key + 1, instance: key, scope: key, is_update: false };
+                let value = if key == last { reference } else { "1" };
+                batch.variables.add(identity, "file", |text| text.push_str(value));
+            }
+            database.write(&batch, written).unwrap();
+            database.start_packing().unwrap();
+            database.transact(|it| set_erases_documents(it, true)).unwrap();
+            let known = || database.transact(|it| references(it, &[last])).unwrap().len();
+            assert_eq!(known(), 0);
+            database.write(&removal, written).unwrap();
+            assert_eq!(known(), 1);
         }
     }
 

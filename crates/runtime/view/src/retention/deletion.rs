@@ -13,6 +13,7 @@ use rusqlite::Transaction;
 use skep_protocol::Key;
 
 use super::erasure;
+use crate::aggregate::documents;
 use crate::entity::state::DefinitionState;
 use crate::limits::INSTANCES_SWEPT_AT_ONCE;
 
@@ -55,6 +56,7 @@ pub(crate) fn doom(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Re
     let mut forget = transaction.prepare_cached("DELETE FROM process_instance WHERE key = ?")?;
     let mut pending = vec![instance];
     while let Some(instance) = pending.pop() {
+        documents::backfill_instance(transaction, instance)?;
         note.execute([instance])?;
         forget.execute([instance])?;
         for child in called.query_map([instance], |row| row.get(0))? {
