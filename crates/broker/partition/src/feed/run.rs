@@ -377,8 +377,9 @@ impl LogReaderHandle {
                     position: place.position,
                     note: note.clone(),
                 };
-                self.shared.inbox.command(command(value));
-                (replicated, replicated_note) = (place, note);
+                if self.shared.inbox.try_command(command(value)) {
+                    (replicated, replicated_note) = (place, note);
+                }
             }
         }
     }

@@ -62,16 +62,22 @@ impl Inbox {
 
     /// Enqueues an internal command, from this node or another partition. A full inbox drops it.
     pub fn command(&self, command: Command) {
+        self.try_command(command);
+    }
+
+    /// The same, and returns whether it was enqueued.
+    pub(crate) fn try_command(&self, command: Command) -> bool {
         let mut queues = self.queues.lock();
         if queues.closed {
-            return;
+            return false;
         }
         if queues.commands.len() >= limits::INTERNAL_COMMANDS_MAX {
             metrics::counter!(crate::metrics::COMMANDS_DROPPED).increment(1);
-            return;
+            return false;
         }
         queues.commands.push_back(command);
         self.wake_if_due(queues);
+        true
     }
 
     fn wake_if_due(&self, queues: MutexGuard<'_, Queues>) {
