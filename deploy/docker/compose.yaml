@@ -18,8 +18,7 @@ x-broker: &broker
   restart: unless-stopped
   stop_grace_period: 60s
   tmpfs: [/tmp]
-  ulimits:
-    nofile: 65536
+  # No `ulimits`: Skep raises its limit of open files to the hard limit, which a rootless engine cannot exceed.
   depends_on:
     certificates:
       condition: service_completed_successfully
