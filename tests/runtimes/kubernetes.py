@@ -9,6 +9,7 @@ from checks import TIMEOUT_SECONDS, wait_for
 from machine import GUEST_ADDRESS, HOST_ADDRESS, Machine, is_listening
 
 API_PORT = 6443
+PROXY_HEALTH_PORT = 10256
 SERVICE_NETWORK = "198.19.0.0/24"
 VOLUMES = 3
 TIMEOUT = f"--timeout={TIMEOUT_SECONDS}s"
@@ -43,16 +44,20 @@ def kubectl(line: str, stdin: str = "") -> str:
 
 
 def start(machine: Machine) -> None:
+    machine.run(". node/prepare.sh")
     start_control_plane()
-    machine.write("/etc/kubernetes/kubeconfig", KUBECONFIG.read_text())
-    machine.run(". node/start.sh")
-    host.run("ip", "route", "add", SERVICE_NETWORK, "via", GUEST_ADDRESS)
-    for index in range(VOLUMES):
-        machine.run(f"mkdir -p /volumes/{index}")
-        volume = (host.HERE / "manifests/volume.yaml").read_text()
-        kubectl("create --filename=-", stdin=volume.replace("INDEX", str(index)))
+    machine.write("/etc/kubeconfig", KUBECONFIG.read_text())
+    option = "--kubeconfig=/etc/kubeconfig"
+    machine.run(f"systemd-run /payload/kubelet {option} --config=/payload/node/kubelet.yaml")
     kubectl(f"wait node/guest --for=create {TIMEOUT}")
     kubectl(f"wait node/guest --for=condition=Ready {TIMEOUT}")
+    machine.run(f"systemd-run /payload/kube-proxy {option}")
+    wait_for("kube-proxy", lambda: is_listening(GUEST_ADDRESS, PROXY_HEALTH_PORT))
+    host.run("ip", "route", "add", SERVICE_NETWORK, "via", GUEST_ADDRESS)
+    volume = (host.HERE / "manifests/volume.yaml").read_text()
+    for index in range(VOLUMES):
+        machine.run(f"mkdir -p /volumes/{index}")
+        kubectl("create --filename=-", stdin=volume.replace("INDEX", str(index)))
 
 
 def start_control_plane() -> None:

@@ -13,12 +13,14 @@ from checks import TIMEOUT_SECONDS, Failure, expect, wait_for
 
 HOST_ADDRESS = "198.18.0.1"
 GUEST_ADDRESS = "198.18.0.2"
-CPUS = 2
+# On a busy host, several emulated CPUs spend much of their time waiting for each other.
+CPUS = 1
 MEMORY = "4G"
 
+# Without address randomization, the emulator reuses its translations of a program.
 KERNEL_ARGUMENTS = (
     "root=/dev/vda rw console=ttyS0 net.ifnames=0 panic=-1 mitigations=off no_timer_check "
-    f"systemd.default_timeout_start_sec={TIMEOUT_SECONDS}"
+    f"norandmaps systemd.default_timeout_start_sec={TIMEOUT_SECONDS}"
 )
 QEMU_ARGUMENTS = f"""
     -nodefaults -no-reboot -display none -serial stdio -smp {CPUS} -m {MEMORY}

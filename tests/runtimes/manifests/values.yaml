@@ -4,6 +4,6 @@ chaos: {enabled: true}
 broker:
   config: {heartbeat-interval: 1s, election-timeout: 5s}
   resources: &resources
-    requests: {cpu: 250m, memory: 256Mi}
+    requests: {cpu: 100m, memory: 256Mi}
 gateway:
   resources: *resources

@@ -46,7 +46,8 @@ def an_arbitrary_user_with_group_0_can_run_it(machine: Machine) -> None:
 
 
 def the_demo_runs_in_a_read_only_container(machine: Machine) -> None:
-    expect_in("completed", machine.run(f"{RUN} --rm {IMAGE} demo --orders 4"))
+    output = machine.run(f"{RUN} --rm {IMAGE} demo --orders 4")
+    expect_in("Every order that was started has finished", output)
 
 
 def compose_starts_three_brokers_with_authentication(machine: Machine) -> None:

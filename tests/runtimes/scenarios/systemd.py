@@ -4,13 +4,14 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 import manual
-from checks import expect, expect_in, expect_not_in, run_checks, wait_for
+from checks import TIMEOUT_SECONDS, expect, expect_in, expect_not_in, run_checks, wait_for
 from machine import Machine, boot
 
 SETTINGS = "/etc/skep/skep.yaml"
 DROP_IN = "/etc/systemd/system/skep.service.d/override.conf"
 CONFIG_CHECK = f"sudo -u skep skep config check --config {SETTINGS}"
 INSTALL = "apt-get install --yes ./skep_*.deb"
+BACKUP = f"skep backup create --request-timeout {TIMEOUT_SECONDS}s"
 PORTS = [8080, 9600, 26500]
 # Skep warns below 1024.
 FEW_OPEN_FILES = 512
@@ -80,11 +81,11 @@ def a_backup_that_the_sandbox_prevents_names_the_cause(machine: Machine) -> None
     machine.run("install --directory --owner=skep /srv/backups")
     with setting(machine, "backup-dir: /srv/backups"):
         machine.run("systemctl restart skep")
-        error = machine.run("skep backup create", status=7)
+        error = machine.run(BACKUP, status=7)
         expect_in("Read-only file system", error)
         expect_not_in("Retry in a moment", error)
         with drop_in(machine, "ReadWritePaths=/srv/backups"):
-            expect_in("COMPLETED", machine.run("skep backup create"))
+            expect_in("COMPLETED", machine.run(BACKUP))
 
 
 def an_upgrade_restarts_it_and_keeps_settings_and_data(machine: Machine) -> None:

@@ -1,6 +1,6 @@
-# Makes the guest a Kubernetes node: containerd, a bridge network, the kubelet and kube-proxy.
+# Prepares the guest for a kubelet: containerd, a bridge network and the images.
 
-modprobe br_netfilter
+modprobe --all br_netfilter nf_conntrack
 install -D node/containerd.toml /etc/containerd/config.toml
 install -D node/bridge.conflist /etc/cni/net.d/bridge.conflist
 systemctl start containerd
@@ -15,7 +15,3 @@ END
 echo '[{"Config": "config.json", "RepoTags": ["localhost/pause:1"], "Layers": ["layer.tar"]}]' >manifest.json
 tar --create manifest.json config.json layer.tar | ctr --namespace k8s.io images import -
 ctr --namespace k8s.io images import /payload/skep-*.oci.tar
-
-kubeconfig=--kubeconfig=/etc/kubernetes/kubeconfig
-systemd-run --unit kubelet /payload/kubelet $kubeconfig --config=/payload/node/kubelet.yaml
-systemd-run --unit kube-proxy /payload/kube-proxy $kubeconfig
