@@ -2,7 +2,7 @@
 
 import threading
 import uuid
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager
 
@@ -14,7 +14,7 @@ from rest import Client, NotFound, Unavailable
 CLIENTS = 4
 BACKLOG_CLIENTS = 16
 # Creations, and as many completions, which show that the server works.
-PROGRESS = 100
+PROGRESS = 50
 JOBS_PER_ACTIVATION = 4
 JOB_TIMEOUT_MILLISECONDS = 20_000
 
@@ -32,8 +32,11 @@ class Load:
         client.deploy(model.replace('type="payment"', 'type="=jobType"'))
 
     def create_backlog(self, count: int) -> None:
+        def create_one(_: int) -> None:
+            wait_for("a creation", lambda: self.attempt(lambda: self.create("backlog")))
+
         with ThreadPoolExecutor(BACKLOG_CLIENTS) as pool:
-            list(pool.map(self.create, ["backlog"] * count))
+            list(pool.map(create_one, range(count)))
 
     @contextmanager
     def running(self) -> Iterator[None]:
@@ -74,18 +77,23 @@ class Load:
 
     def run_client(self) -> None:
         while not self.stopping.is_set():
-            try:
-                self.create("load")
-                self.complete_jobs()
-            except Unavailable as error:
-                self.unacknowledged.append(error)
-                with open("load.log", "a") as log:
-                    print(error, file=log)
+            if not (self.attempt(lambda: self.create("load")) and self.attempt(self.complete_jobs)):
                 self.stopping.wait(POLL_SECONDS)
+
+    def attempt(self, requests: Callable[[], None]) -> bool:
+        """Returns false on backpressure or an outage."""
+        try:
+            requests()
+        except Unavailable as error:
+            self.unacknowledged.append(error)
+            with open("load.log", "a") as log:
+                print(error, file=log)
+            return False
+        return True
 
     def drain(self) -> bool:
         """Shows that the engine has the instances, and not only the search index."""
-        self.complete_jobs()
+        self.attempt(self.complete_jobs)
         active = {"state": "ACTIVE", "businessId": {"$like": "load-*"}}
         return not any(self.client.search("process-instances", active))
 

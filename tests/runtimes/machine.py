@@ -13,8 +13,6 @@ from checks import TIMEOUT_SECONDS, Failure, expect, wait_for
 
 HOST_ADDRESS = "198.18.0.1"
 GUEST_ADDRESS = "198.18.0.2"
-# On a busy host, several emulated CPUs spend much of their time waiting for each other.
-CPUS = 1
 MEMORY = "4G"
 
 # Without address randomization, the emulator reuses its translations of a program.
@@ -23,7 +21,7 @@ KERNEL_ARGUMENTS = (
     f"norandmaps systemd.default_timeout_start_sec={TIMEOUT_SECONDS}"
 )
 QEMU_ARGUMENTS = f"""
-    -nodefaults -no-reboot -display none -serial stdio -smp {CPUS} -m {MEMORY}
+    -nodefaults -no-reboot -display none -serial stdio -m {MEMORY}
     -kernel rootfs/vmlinuz -initrd rootfs/initrd.img -device virtio-rng-pci
     -drive file=disk.qcow2,if=virtio -drive file=payload.raw,if=virtio,format=raw,readonly=on
     -nic tap,ifname=tap0,script=no,downscript=no,model=virtio-net-pci
@@ -42,11 +40,14 @@ LOGS = {
 
 
 class Machine:
+    def __init__(self, cpus: int) -> None:
+        self.cpus = cpus
+
     def power_on(self) -> None:
         has_kvm = os.access("/dev/kvm", os.R_OK | os.W_OK)
-        cpu = "-accel kvm -cpu host" if has_kvm else "-accel tcg -cpu Westmere"
+        cpu = "-accel kvm -cpu host" if has_kvm else "-accel tcg"
         arguments = [*cpu.split(), *QEMU_ARGUMENTS, "-append", KERNEL_ARGUMENTS]
-        self.qemu = host.start("qemu-system-x86_64", *arguments)
+        self.qemu = host.start("qemu-system-x86_64", "-smp", str(self.cpus), *arguments)
         wait_for("the guest's SSH port", self.has_booted)
 
     def has_booted(self) -> bool:
@@ -97,7 +98,7 @@ def is_listening(address: str, port: int) -> bool:
 
 
 @contextmanager
-def boot() -> Iterator[Machine]:
+def boot(cpus: int = 1) -> Iterator[Machine]:
     """Boots a fresh guest, and saves its logs if the block fails."""
     routes = json.loads(host.run("ip", "-json", "route", "show", "table", "all"))
     expect("routes in the network namespace that main.py creates", routes, [])
@@ -108,7 +109,7 @@ def boot() -> Iterator[Machine]:
     host.run(
         *["qemu-img", "create", "-f", "qcow2", "-b", "rootfs/disk.raw", "-F", "raw", "disk.qcow2"]
     )
-    machine = Machine()
+    machine = Machine(cpus)
     machine.power_on()
     try:
         yield machine

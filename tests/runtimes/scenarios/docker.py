@@ -87,9 +87,9 @@ def start_as_documented(machine: Machine) -> None:
 
 
 def compose_up(machine: Machine) -> None:
-    status = machine.run(manual.commands(manual.INSTALLING, "up --wait"))
-    for broker in range(3):
-        expect_in(f"broker-{broker}", status)
+    commands = manual.commands(manual.INSTALLING, "up --wait")
+    status = machine.run(commands.replace(COMPOSE, f"{COMPOSE} --file compose.timeouts.yaml"))
+    expect_in("3 broker(s), 3 partition(s), replication factor 3", status)
 
 
 def stop_and_remove(machine: Machine) -> None:
@@ -113,7 +113,7 @@ def wait_until_healthy(machine: Machine, container: str) -> None:
 
 
 if __name__ == "__main__":
-    with boot() as guest:
+    with boot(cpus=2) as guest:
         start_engine(guest)
         run_checks(
             guest,

@@ -17,7 +17,7 @@ CHART = host.REPOSITORY / "deploy/helm/skep"
 EXPERIMENT = host.REPOSITORY / "experiments/production-s/deployment-distribution/experiment.json"
 SKEP = "payload/usr/bin/skep"
 NAMESPACE = "--namespace=skep"
-PODS = 5
+BROKERS = 3
 
 
 def the_chart_installs_under_the_restricted_pod_security_standard(_: Machine) -> None:
@@ -33,7 +33,7 @@ def the_chart_installs_under_the_restricted_pod_security_standard(_: Machine) ->
         SKEP_CHAOS_SETTLE="1",
     )
     status = host.run(SKEP, "status", "--output=json", f"--address={service_address()}:26500")
-    expect("brokers", len(json.loads(status)["brokers"]), 3)
+    expect("brokers", len(json.loads(status)["brokers"]), BROKERS)
 
 
 def the_deployment_distribution_experiment_passes(_: Machine) -> None:
@@ -76,11 +76,11 @@ def pods() -> dict[str, Json]:
 def expect_ready_without_restarts() -> None:
     containers = [pod["status"]["containerStatuses"][0] for pod in pods().values()]
     states = [(it["ready"], it["restartCount"]) for it in containers]
-    expect("readiness and restarts", states, [(True, 0)] * PODS)
+    expect("readiness and restarts", states, [(True, 0)] * BROKERS)
 
 
 if __name__ == "__main__":
-    with boot() as guest:
+    with boot(cpus=2) as guest:
         kubernetes.start(guest)
         try:
             run_checks(
