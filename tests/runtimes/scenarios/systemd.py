@@ -85,7 +85,7 @@ def a_backup_that_the_sandbox_prevents_names_the_cause(machine: Machine) -> None
         expect_in("Read-only file system", error)
         expect_not_in("Retry in a moment", error)
         with drop_in(machine, "ReadWritePaths=/srv/backups"):
-            expect_in("COMPLETED", machine.run(BACKUP))
+            expect_in("is complete", machine.run(BACKUP))
 
 
 def an_upgrade_restarts_it_and_keeps_settings_and_data(machine: Machine) -> None:
