@@ -101,7 +101,7 @@ impl Contents {
     /// A `tar` whose output depends neither on the user nor, with GNU tar, on the clock or the order of files.
     fn tar(&self, owner: u32) -> Command {
         let mut tar = Command::new("tar");
-        tar.args(["--numeric-owner", &format!("--owner={owner}"), &format!("--group={owner}")]);
+        tar.args(["--numeric-owner", &format!("--owner={owner}"), "--group=0"]);
         if cfg!(target_os = "linux") {
             tar.args(["--format=gnu", "--sort=name", &format!("--mtime=@{}", self.epoch)]);
         }

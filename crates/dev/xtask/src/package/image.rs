@@ -112,14 +112,16 @@ fn source() -> Option<String> {
     Some(format!("{}/{}", variable("GITHUB_SERVER_URL")?, variable("GITHUB_REPOSITORY")?))
 }
 
-/// Everything belongs to root except the data folder, whose owner a new volume inherits.
+/// Everything belongs to root except the data folder, whose owner and mode a new volume inherits.
+///
+/// Group 0 can write to that folder, because OpenShift runs images with an arbitrary user ID in that group.
 fn layer(contents: &Contents) -> Result<PathBuf, String> {
     let (rootfs, layer) = (contents.work.join("rootfs"), contents.work.join("layer.tar"));
     stage(contents, &rootfs)?;
     let entries = files::list(&rootfs)?.into_iter().map(|path| files::file_name(&path));
     shell::run(contents.tar(0).arg("-cf").arg(&layer).arg("-C").arg(&rootfs).args(entries))?;
     files::create_folder(&rootfs.join(DATA))?;
-    files::set_mode(&rootfs.join(DATA), 0o700)?;
+    files::set_mode(&rootfs.join(DATA), 0o770)?;
     shell::run(contents.tar(USER).arg("-rf").arg(&layer).arg("-C").arg(&rootfs).arg(DATA))?;
     Ok(layer)
 }
