@@ -1,0 +1,49 @@
+package skep.junit;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Locale;
+
+/** A temporary copy of the binary. The cleaner deletes it on close, or when the JVM is killed. */
+record Binary(Path path, Process cleaner) implements Closeable {
+  private static final String CLEANER = "trap '' HUP INT TERM; read -r _; rm -rf -- \"$0\"";
+
+  static Binary extract() throws IOException {
+    try (var content = Binary.class.getResourceAsStream("native/" + platform() + "/skep")) {
+      if (content == null) {
+        throw new IOException(
+            "This Skep package has no binary for " + platform()
+                + ". Use the package for this platform, the container image, or WSL on Windows.");
+      }
+      var folder = Files.createTempDirectory("skep-").toAbsolutePath();
+      var cleaner = new ProcessBuilder("/bin/sh", "-c", CLEANER, folder.toString()).start();
+      var binary = new Binary(folder.resolve("skep"), cleaner);
+      try {
+        Files.copy(content, binary.path);
+        Files.setPosixFilePermissions(binary.path, PosixFilePermissions.fromString("rwx------"));
+      } catch (IOException error) {
+        binary.close();
+        throw error;
+      }
+      return binary;
+    }
+  }
+
+  /** The npm package has the same folders, so these are Node's names. */
+  private static String platform() {
+    return (System.getProperty("os.name") + "-" + System.getProperty("os.arch"))
+        .toLowerCase(Locale.ROOT)
+        .replace("mac os x", "darwin")
+        .replace("aarch64", "arm64")
+        .replaceAll("amd64|x86_64", "x64");
+  }
+
+  @Override
+  public void close() throws IOException {
+    cleaner.getOutputStream().close();
+    cleaner.onExit().join();
+  }
+}

@@ -1,0 +1,80 @@
+package skep.junit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Runs supervise.sh and collects the server's log. */
+final class Supervisor {
+  private final Process process;
+  private final StringBuffer log = new StringBuffer();
+  private final CompletableFuture<String> ready = new CompletableFuture<>();
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+  Supervisor(Path binary, List<String> flags, Map<String, String> env) throws IOException {
+    var builder = new ProcessBuilder("/bin/sh", "-c", script(), "skep", binary.toString());
+    builder.command().addAll(flags);
+    builder.environment().keySet().retainAll(List.of("PATH", "TMPDIR"));
+    builder.environment().putAll(env);
+    process = builder.redirectErrorStream(true).start();
+    var reader = new Thread(this::readLog, "skep-log");
+    reader.setDaemon(true);
+    reader.start();
+  }
+
+  private static String script() throws IOException {
+    try (var script = Supervisor.class.getResourceAsStream("native/supervise.sh")) {
+      return new String(script.readAllBytes(), UTF_8);
+    }
+  }
+
+  private void readLog() {
+    try (var lines = process.inputReader(UTF_8)) {
+      for (String line; (line = lines.readLine()) != null; ) {
+        log.append(line).append('\n');
+        if (line.contains("\"management\":\"")) {
+          ready.complete(line);
+        }
+      }
+    } catch (IOException error) {
+      log.append(error);
+    }
+    ready.complete(null);
+    ended.complete(null);
+  }
+
+  /** Returns the log entry with the addresses. */
+  String awaitReady(Duration timeout) {
+    var entry = ready.completeOnTimeout(null, timeout.toSeconds(), SECONDS).join();
+    if (entry == null) {
+      throw failure("exited or was not ready within " + timeout.toSeconds() + " s");
+    }
+    return entry;
+  }
+
+  boolean hasEnded() {
+    return ended.isDone();
+  }
+
+  void stop() {
+    try {
+      process.getOutputStream().close();
+    } catch (IOException error) {
+      throw new UncheckedIOException(error);
+    }
+    ended.join();
+  }
+
+  /** Stops the server, and returns an exception with its log. */
+  IllegalStateException failure(String reason) {
+    stop();
+    return new IllegalStateException("Skep " + reason + ". Its log:\n" + log);
+  }
+}
