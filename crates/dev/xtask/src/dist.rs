@@ -1,17 +1,20 @@
-//! `cargo xtask dist`: the archive, the Debian package and the container image, with their checksums.
+//! `cargo xtask dist`: the packages, with their checksums.
 
 mod pgo;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use clap::ValueEnum;
+
+use crate::compat::toolchains;
 use crate::package::files::{self, file_name};
-use crate::package::{Contents, archive, debian, image};
+use crate::package::{self, Contents, archive, debian, image, launcher, maven, npm, wheel};
 use crate::shell::{self, Outcome};
 use crate::workspace;
 
 /// Arguments of `cargo xtask dist`.
-#[derive(clap::Args)]
+#[derive(Default, clap::Args)]
 pub(crate) struct Options {
     /// Package this build of the checkout instead of making a release build
     #[arg(long, value_name = "FILE")]
@@ -22,13 +25,53 @@ pub(crate) struct Options {
     /// Build only this package; may be given several times
     #[arg(long, value_name = "FORMAT")]
     only: Vec<Format>,
+    /// Add the binaries in these archives of other platforms to the npm package and the jar
+    #[arg(long, value_name = "ARCHIVE", num_args = 1..)]
+    include: Vec<PathBuf>,
+    /// Prepare the jar for Maven Central, in this group instead of `skep`
+    #[arg(long, value_name = "GROUP")]
+    maven_group: Option<String>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Format {
     Archive,
     Deb,
     Image,
+    Wheel,
+    Npm,
+    Maven,
+}
+
+impl Format {
+    fn description(self) -> &'static str {
+        match self {
+            Self::Archive => "the archive",
+            Self::Deb => "the Debian package",
+            Self::Image => "the image",
+            Self::Wheel => "the wheel",
+            Self::Npm => "the npm package",
+            Self::Maven => "the Maven artifact",
+        }
+    }
+
+    /// Fails with the reason if this machine cannot build the format.
+    fn check_prerequisites(self) -> Outcome {
+        let has_venv = || shell::succeeds(Command::new("python3").args(["-c", "import ensurepip"]));
+        let missing = match self {
+            Self::Deb | Self::Image if !Path::new("/etc/debian_version").exists() => {
+                return Err("it takes the libraries of a Debian or Ubuntu system; \
+                            deploy/docker/Dockerfile builds the image elsewhere"
+                    .to_owned());
+            }
+            Self::Archive | Self::Deb | Self::Image => return Ok(()),
+            Self::Wheel => (!has_venv()).then_some("python3 with venv"),
+            Self::Npm => toolchains::missing(&["npm"]),
+            Self::Maven => toolchains::missing(&["javac", "mvn"]),
+        };
+        launcher::platform(&package::machine(&workspace::root())?)?;
+        missing.map_or(Ok(()), |tool| Err(format!("{tool} is not installed")))
+    }
 }
 
 /// Replaces `target/dist`.
@@ -42,7 +85,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
         None if options.pgo => pgo::build(&folder()?.with_file_name("pgo"))?,
         None => build()?,
     };
-    for package in make(&binary, &formats)? {
+    for package in make(&binary, &formats, options)? {
         println!("{} ({} MB)", package.display(), files::size(&package)?.div_ceil(1_000_000));
     }
     Ok(())
@@ -50,7 +93,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
 
 /// Makes a release build and only its archive.
 pub(crate) fn archive() -> Result<PathBuf, String> {
-    Ok(make(&build()?, &[Format::Archive])?.remove(0))
+    Ok(make(&build()?, &[Format::Archive], &Options::default())?.remove(0))
 }
 
 /// The folder of the packages.
@@ -59,24 +102,26 @@ pub(crate) fn folder() -> Result<PathBuf, String> {
 }
 
 fn formats(only: &[Format]) -> Result<Vec<Format>, String> {
-    let mut formats = vec![Format::Archive, Format::Deb, Format::Image];
-    formats.retain(|format| only.is_empty() || only.contains(format));
-    if formats == [Format::Archive] || Path::new("/etc/debian_version").exists() {
-        return Ok(formats);
+    let mut formats = Vec::new();
+    for &format in Format::value_variants().iter().filter(|it| only.is_empty() || only.contains(it))
+    {
+        match format.check_prerequisites() {
+            Ok(()) => formats.push(format),
+            Err(reason) if only.is_empty() => shell::skip_missing(format.description(), &reason)?,
+            Err(reason) => return Err(format!("cannot build {}: {reason}", format.description())),
+        }
     }
-    let reason = "they take the libraries of a Debian or Ubuntu system; \
-                  deploy/docker/Dockerfile builds the image elsewhere";
-    if !only.is_empty() {
-        return Err(format!("cannot build a Debian package or an image: {reason}"));
-    }
-    shell::skip_missing("the Debian package and the image", reason)?;
-    Ok(vec![Format::Archive])
+    Ok(formats)
 }
 
-fn make(binary: &Path, formats: &[Format]) -> Result<Vec<PathBuf>, String> {
+fn make(binary: &Path, formats: &[Format], options: &Options) -> Result<Vec<PathBuf>, String> {
     let dist = folder()?;
-    if files::canonical(&dist).is_ok_and(|dist| binary.starts_with(dist)) {
-        return Err(format!("{} is about to be replaced; move --binary out of it", dist.display()));
+    for input in options.include.iter().map(PathBuf::as_path).chain([binary]) {
+        let input = files::canonical(input)?;
+        if files::canonical(&dist).is_ok_and(|dist| input.starts_with(dist)) {
+            let (dist, input) = (dist.display(), file_name(&input));
+            return Err(format!("{dist} is about to be replaced; move {input} out of it"));
+        }
     }
     files::remove(&dist)?;
     let contents = Contents::prepare(binary, &dist)?;
@@ -84,6 +129,9 @@ fn make(binary: &Path, formats: &[Format]) -> Result<Vec<PathBuf>, String> {
         Format::Archive => archive::make(&contents),
         Format::Deb => debian::make(&contents),
         Format::Image => image::make(&contents),
+        Format::Wheel => wheel::make(&contents),
+        Format::Npm => npm::make(&contents, &options.include),
+        Format::Maven => maven::make(&contents, &options.include, options.maven_group.as_deref()),
     };
     let packages = formats.iter().map(make).collect::<Result<Vec<_>, _>>()?;
     let mut sums = String::new();

@@ -1,12 +1,16 @@
 //! The package formats of `cargo xtask dist`, and the contents that they share.
 //!
-//! They are written with the system's tar, gzip and dpkg: `cargo xtask demo` would have to wait for more crates.
+//! They are written with the system's tools: `cargo xtask demo` would have to wait for more crates.
 
 pub(crate) mod archive;
 pub(crate) mod debian;
 pub(crate) mod files;
 pub(crate) mod image;
+pub(crate) mod launcher;
+pub(crate) mod maven;
+pub(crate) mod npm;
 mod runtime;
+pub(crate) mod wheel;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -36,6 +40,8 @@ pub(crate) struct Contents {
     /// Holds `skep`, `completions/`, `man/` and `NOTICES.txt`, and each format's staging folder.
     work: PathBuf,
     version: String,
+    /// As the binary reports it: 12 hexadecimal digits, or `unknown`.
+    commit: String,
     /// The target triple, such as `x86_64-unknown-linux-gnu`.
     machine: String,
     /// The time of all packaged files, in seconds since 1970, so that one binary always gives the same packages.
@@ -50,14 +56,22 @@ impl Contents {
         let package = metadata.packages.into_iter().find(|package| package.name == "skep-cli");
         let version = package.ok_or("the workspace has no skep-cli")?.version;
         let reported = shell::output(Command::new(binary).arg("--version"))?;
-        if reported.trim() != format!("skep {version}") {
+        let commit = reported.trim().strip_prefix(&format!("skep {version} ("));
+        let Some(commit) = commit.and_then(|it| it.strip_suffix(')')).map(str::to_owned) else {
             let (binary, reported) =
                 (binary.display(), reported.lines().next().unwrap_or_default());
             return Err(format!("{binary} is `{reported}`; pass a build of skep {version}"));
-        }
+        };
         let (machine, epoch) = (machine(&root)?, epoch(&root)?);
-        let this =
-            Self { root, dist: dist.into(), work: dist.join("work"), version, machine, epoch };
+        let this = Self {
+            root,
+            dist: dist.into(),
+            work: dist.join("work"),
+            version,
+            commit,
+            machine,
+            epoch,
+        };
         files::create_folder(&this.work)?;
         let console = console_licences(binary, &this.work)?;
         let crates = notices::of(&this.root, "skep-cli", &this.machine)?;
@@ -139,6 +153,12 @@ fn epoch(root: &Path) -> Result<u64, String> {
             .map_err(|_| format!("SOURCE_DATE_EPOCH is '{text}'; set it to seconds since 1970")),
         None => Ok(SystemTime::UNIX_EPOCH.elapsed().map_err(|it| it.to_string())?.as_secs()),
     }
+}
+
+/// The repository's URL in a GitHub workflow, which links a published package to it.
+fn source() -> Option<String> {
+    let variable = |name| std::env::var(name).ok();
+    Some(format!("{}/{}", variable("GITHUB_SERVER_URL")?, variable("GITHUB_REPOSITORY")?))
 }
 
 /// A field of the last commit, in the format of `git log`; `None` without a repository.

@@ -7,7 +7,7 @@ use super::Places;
 use crate::shell::{self, Outcome, run_quietly};
 
 /// The first of these programs that is not installed.
-pub(super) fn missing(tools: &[&'static str]) -> Option<&'static str> {
+pub(crate) fn missing(tools: &[&'static str]) -> Option<&'static str> {
     let version_argument = |tool: &str| match tool {
         "java" => "-version",
         "go" | "openssl" => "version",

@@ -42,6 +42,7 @@ pub(crate) fn make(contents: &Contents) -> Result<PathBuf, String> {
     let mut control = files::read(&sources.join("control"))?;
     for (name, value) in [
         ("version", version.as_str()),
+        ("commit", &contents.commit),
         ("architecture", architecture),
         ("maintainer", &maintainer),
         ("size", &write_md5sums(&stage)?.to_string()),

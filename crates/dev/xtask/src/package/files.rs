@@ -31,6 +31,15 @@ pub(crate) fn write(path: &Path, content: impl AsRef<[u8]>) -> Outcome {
     set_mode(path, 0o644)
 }
 
+/// Replaces a placeholder, which has to occur exactly once.
+pub(crate) fn replace(path: &Path, placeholder: &str, value: &str) -> Outcome {
+    let text = read(path)?;
+    if text.matches(placeholder).count() != 1 {
+        return Err(format!("{} must contain {placeholder} exactly once", path.display()));
+    }
+    write(path, text.replace(placeholder, value))
+}
+
 /// Copies a file or a whole folder. It follows symbolic links, and executables stay executable.
 pub(crate) fn copy(from: &Path, to: &Path) -> Outcome {
     if from.is_dir() {

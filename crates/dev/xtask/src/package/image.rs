@@ -5,7 +5,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use super::{Contents, MODELS, files, last_commit, runtime};
+use super::{Contents, MODELS, files, runtime, source};
 use crate::shell::{self, Outcome};
 
 /// The user and group ID. It is numeric in the configuration, so that Kubernetes can verify `runAsNonRoot`.
@@ -46,7 +46,7 @@ fn configuration() -> Value {
 
 /// Writes `skep-VERSION-linux-ARCHITECTURE.oci.tar`, and leaves `layer.tar` in the work folder for the Dockerfile.
 pub(crate) fn make(contents: &Contents) -> Result<PathBuf, String> {
-    let Contents { root, dist, work, version, .. } = contents;
+    let Contents { dist, work, version, commit, .. } = contents;
     let (architecture, layout) = (contents.architecture()?, work.join("oci"));
     let layer = layer(contents)?;
     let diff_id = format!("sha256:{}", files::sha256(&layer)?);
@@ -63,7 +63,7 @@ pub(crate) fn make(contents: &Contents) -> Result<PathBuf, String> {
     for (label, value) in [
         ("version", Some(version.clone())),
         ("created", Some(created.clone())),
-        ("revision", last_commit(root, "%H")),
+        ("revision", Some(commit.clone())),
         ("source", source()),
     ] {
         if let Some(value) = value {
@@ -104,12 +104,6 @@ pub(crate) fn make(contents: &Contents) -> Result<PathBuf, String> {
     let entries = ["oci-layout", "index.json", "manifest.json", "blobs"];
     shell::run(contents.tar(0).arg("-cf").arg(&image).arg("-C").arg(&layout).args(entries))?;
     Ok(image)
-}
-
-/// The repository's URL in a GitHub workflow, which links the pushed image to it.
-fn source() -> Option<String> {
-    let variable = |name| std::env::var(name).ok();
-    Some(format!("{}/{}", variable("GITHUB_SERVER_URL")?, variable("GITHUB_REPOSITORY")?))
 }
 
 /// Everything belongs to root except the data folder, whose owner and mode a new volume inherits.
@@ -217,6 +211,7 @@ mod tests {
         let toolchain: toml::Table = read("rust-toolchain.toml").parse().unwrap();
         let rust = format!("rust:{}-", toolchain["toolchain"]["channel"].as_str().unwrap());
         let image = concat!("skep:", env!("CARGO_PKG_VERSION"));
+        let dependency = concat!("<version>", env!("CARGO_PKG_VERSION"), "</version>");
         for (path, expected) in [
             ("deploy/docker/Dockerfile", rust.as_str()),
             (".github/workflows/ci.yml", &rust),
@@ -224,6 +219,9 @@ mod tests {
             ("deploy/docker/Dockerfile", image),
             ("deploy/docker/compose.yaml", image),
             ("docs/operating/installing.md", image),
+            ("docs/testing.md", dependency),
+            ("examples/testing/java/pom.xml", dependency),
+            ("examples/testing/spring/pom.xml", dependency),
         ] {
             assert!(read(path).contains(expected), "{path} does not name {expected}");
         }
