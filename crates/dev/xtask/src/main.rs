@@ -24,6 +24,7 @@ mod fuzz;
 mod install;
 mod keycloak;
 mod kube_test;
+mod launcher_test;
 mod lint;
 mod monitoring;
 mod nightly;
@@ -96,7 +97,7 @@ enum Task {
         #[arg(long)]
         advisories: bool,
     },
-    /// Lint and type-check the example job workers in Java, Python, TypeScript and Go
+    /// Lint and type-check the examples and the launchers in Java, Python, TypeScript and Go
     Lint,
     /// Run the official clients (Java, Node, Python, Go) against a real server
     Compat(compat::Options),
@@ -127,10 +128,12 @@ enum Task {
         #[arg(long)]
         test: bool,
     },
-    /// Build the archive, the Debian package and the container image in target/dist
+    /// Build the archive, the Debian package, the image, the wheel, the npm package and the jar in target/dist
     Dist(dist::Options),
     /// Check and run the packages in target/dist, the Compose file and the workflows; needs root
     PackageTest(package_test::Options),
+    /// Install the wheel, the npm package and the jar of target/dist into empty projects, and test them
+    LauncherTest(launcher_test::Options),
     /// Install from the archive and by cargo install --git, and follow the README with each
     InstallTest,
     /// Kill a server under load repeatedly, and check that no acknowledged command is lost
@@ -206,6 +209,7 @@ fn main() -> ExitCode {
         Task::ChaosCompat { only, write } => chaos_compat::run(only.as_deref(), write),
         Task::Dist(options) => dist::run(&options),
         Task::PackageTest(options) => package_test::run(&options),
+        Task::LauncherTest(options) => launcher_test::run(&options),
         Task::InstallTest => install::run(),
         Task::CrashTest { rounds, seed, debug } => crash::run(rounds, seed, debug),
         Task::ClusterTest(options) => cluster_test::test(&options),

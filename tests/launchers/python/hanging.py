@@ -1,0 +1,7 @@
+import os
+import signal
+
+
+def test_hangs(skep):
+    print(f"runner={os.getpid()}", flush=True)
+    signal.pause()
