@@ -20,7 +20,11 @@ concurrency:
 
 jobs:
   test:
-    runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 180
     # .ci/run installs Debian packages. The cluster tests need network namespaces, and an init that reaps processes.
     container:
@@ -50,7 +54,7 @@ jobs:
       - name: Link JDK 21
         run: |
           mkdir -p /usr/lib/jvm
-          ln -s "$JAVA_HOME_21_X64" /usr/lib/jvm/temurin-21
+          ln -s "$JAVA_HOME_21_${{ runner.arch }}" /usr/lib/jvm/temurin-21
       - name: Install Python and Helm
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -92,3 +96,17 @@ jobs:
           echo "::warning title=Skipped tests::${#skipped[@]} checks skipped themselves; the job summary names them."
           printf '%s\n' '### Skipped tests' '```' "${skipped[@]}" '```' >> "$GITHUB_STEP_SUMMARY"
       - run: cargo xtask portable
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
+        with:
+          node-version: 22
+          package-manager-cache: false
+      # Without CI, a test whose counterpart is not installed is skipped.
+      - run: env -u CI cargo xtask test

@@ -17,7 +17,7 @@ jobs:
   nightly:
     uses: ./.github/workflows/nightly.yml
 
-  # The only job that can write. It runs no code of the repository or its dependencies.
+  # The only job that can write to GitHub. The jobs from here on run no code of the repository or its dependencies.
   publish:
     needs: [ci, packages, nightly]
     runs-on: ubuntu-24.04
@@ -34,7 +34,7 @@ jobs:
       - name: Check the checksums and the tag
         run: |
           sha256sum --check SHA256SUMS
-          if [ ! -f "skep-${GITHUB_REF_NAME#v}-linux-amd64.oci.tar" ]; then
+          if [ ! -f "skep-${GITHUB_REF_NAME#v}-linux.oci.tar" ]; then
             echo "::error::The tag $GITHUB_REF_NAME does not match the version in Cargo.toml."
             exit 1
           fi
@@ -44,7 +44,7 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v}
           skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
-          skopeo copy --preserve-digests "oci-archive:skep-$version-linux-amd64.oci.tar" "docker://ghcr.io/${GH_REPO,,}:$version"
+          skopeo copy --all --preserve-digests "oci-archive:skep-$version-linux.oci.tar" "docker://ghcr.io/${GH_REPO,,}:$version"
       - name: Create the release
         env:
           GH_TOKEN: ${{ github.token }}
@@ -52,3 +52,71 @@ jobs:
           flags=(--verify-tag --generate-notes)
           if [[ $GITHUB_REF_NAME == *-* ]]; then flags+=(--prerelease); fi
           gh release create "$GITHUB_REF_NAME" "${flags[@]}" SHA256SUMS skep*
+
+  # One job per registry, so that a failed one can be run again alone.
+  pypi:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    environment: release
+    steps:
+      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
+        with:
+          name: packages
+      - run: pipx run twine==7.0.0 upload --non-interactive --skip-existing ./*.whl
+        env:
+          TWINE_PASSWORD: ${{ secrets.PYPI_TOKEN }}
+
+  npm:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    environment: release
+    steps:
+      - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
+        with:
+          node-version: 22
+          package-manager-cache: false
+          registry-url: https://registry.npmjs.org
+      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
+        with:
+          name: packages
+      - run: npm publish ./*.tgz --ignore-scripts --tag ${{ contains(github.ref_name, '-') && 'next' || 'latest' }}
+        env:
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+
+  maven-central:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    environment: release
+    steps:
+      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
+        with:
+          name: maven-central
+      - name: Sign the files
+        env:
+          KEY: ${{ secrets.MAVEN_GPG_KEY }}
+          PASSPHRASE: ${{ secrets.MAVEN_GPG_PASSPHRASE }}
+        run: |
+          gpg --batch --import <<< "$KEY"
+          for file in io/github/*/skep-bpmn/*/*; do
+            gpg --batch --pinentry-mode loopback --passphrase-fd 0 --armor --detach-sign "$file" <<< "$PASSPHRASE"
+            for hash in md5 sha1; do "${hash}sum" "$file" | cut -d ' ' -f 1 > "$file.$hash"; done
+          done
+          zip -r bundle.zip io
+      - name: Upload the bundle and wait for its validation
+        env:
+          # USERNAME:PASSWORD of a Central Portal user token, in base64.
+          TOKEN: ${{ secrets.MAVEN_CENTRAL_TOKEN }}
+          API: https://central.sonatype.com/api/v1/publisher
+        run: |
+          post() { curl --silent --show-error --fail --request POST --header "Authorization: Bearer $TOKEN" "$@"; }
+          id=$(post --form bundle=@bundle.zip "$API/upload?publishingType=AUTOMATIC")
+          while sleep 15; do
+            status=$(post "$API/status?id=$id")
+            case $(jq --raw-output .deploymentState <<< "$status") in
+              PUBLISHING | PUBLISHED) exit 0 ;;
+              FAILED) echo "::error::$status"; exit 1 ;;
+            esac
+          done
