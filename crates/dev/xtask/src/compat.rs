@@ -7,6 +7,7 @@ mod cluster;
 mod connector_runtime;
 mod email;
 pub(crate) mod feel_oracle;
+pub(crate) mod launchers;
 pub(crate) mod login;
 pub(crate) mod operaton;
 mod options;

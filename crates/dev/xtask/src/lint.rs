@@ -1,28 +1,34 @@
-//! `cargo xtask lint`: the linters and type checkers of the example job workers and the FEEL oracle's driver.
+//! `cargo xtask lint`: the linters and type checkers of the example job workers, the launchers and the FEEL oracle's driver.
 //!
 //! The examples are built as for `cargo xtask compat`, below `target/`. That build is already the check for Java
 //! (`javac -Xlint:all -Werror`) and the type check for TypeScript (`tsc`). Clippy covers the Rust example.
 
+use std::path::Path;
 use std::process::Command;
 
-use crate::compat::{Places, Suite, feel_oracle, operaton, placement, toolchains, workers};
+use crate::compat::{
+    Places, Suite, feel_oracle, launchers, operaton, placement, toolchains, workers,
+};
 use crate::shell::{self, Outcome, run_quietly};
 use crate::{search_test, workspace};
 
 /// An example, the names of its checks, and those of them that its build does not run.
 type Language = (Suite, &'static str, fn(&Places) -> Outcome);
 
-const LANGUAGES: [Language; 5] = [
+const LANGUAGES: [Language; 7] = [
     (workers::JAVA, "javac -Xlint:all", |_| Ok(())),
     (feel_oracle::DRIVER, "javac -Xlint:all", |_| Ok(())),
     (workers::PYTHON, "ruff, mypy", python),
     (workers::NODE, "tsc, biome", typescript),
+    (launchers::JAVA, "javac -Xlint:all", |_| Ok(())),
+    (launchers::NODE, "tsc", |_| Ok(())),
     (workers::GO, "go vet, gofmt", go),
 ];
 
 /// Test programs that are newer than this check. They need no type annotations.
-const PYTHON_TESTS: [&str; 11] = [
+const PYTHON_TESTS: [&str; 13] = [
     "examples/agent/stand_in.py",
+    "examples/testing/python",
     "tests/compat/camunda8",
     "tests/compat/connectors",
     "tests/compat/contract/alternatives.py",
@@ -33,7 +39,11 @@ const PYTHON_TESTS: [&str; 11] = [
     "tests/compat/contract/traffic.py",
     "tests/compat/mcp",
     "tests/compat/python-rest/operations.py",
+    "tests/launchers",
 ];
+
+/// TypeScript and JavaScript outside the example worker, with its Biome and its style.
+const BIOME_FOLDERS: [&str; 3] = ["examples/testing/node", "packages/node", "tests/launchers/node"];
 
 /// Checks every language, also after one has failed.
 pub(crate) fn run() -> Outcome {
@@ -83,9 +93,9 @@ fn python(places: &Places) -> Outcome {
     let tests = PYTHON_TESTS.map(|file| root.join(file));
     run_quietly(ruff("check", places).args(["--ignore", "ANN"]).args(tests))?;
     let placement = placement::SUITE.build(&root, &places.target)?;
-    // It has no requirements, so any environment will do.
-    let searches = Places {
-        sources: root.join(search_test::FOLDER),
+    // For folders that import nothing beyond the linters' own environment.
+    let folder = |path: &str| Places {
+        sources: root.join(path),
         made: tools.clone(),
         target: places.target.clone(),
     };
@@ -94,7 +104,8 @@ fn python(places: &Places) -> Outcome {
         (places, ""),
         (&operaton::SUITE.build(&root, &places.target)?, ""),
         (&placement, "../contract:../camunda8"),
-        (&searches, "../contract:../camunda8"),
+        (&folder(search_test::FOLDER), "../contract:../camunda8"),
+        (&folder("packages/python"), ""),
     ] {
         run_quietly(&mut ruff("check", program))?;
         run_quietly(ruff("format", program).arg("--diff"))?;
@@ -114,10 +125,13 @@ fn python(places: &Places) -> Outcome {
 }
 
 fn typescript(places: &Places) -> Outcome {
-    let biome = places.made.join("node_modules/.bin/biome");
-    run_quietly(
-        Command::new(biome).args(["ci", "--error-on-warnings"]).current_dir(&places.sources),
-    )
+    let biome = |folder: &Path| {
+        let mut biome = Command::new(places.made.join("node_modules/.bin/biome"));
+        biome.args(["ci", "--error-on-warnings", "--config-path"]).arg(&places.sources);
+        run_quietly(biome.current_dir(folder))
+    };
+    biome(&places.sources)?;
+    BIOME_FOLDERS.iter().try_for_each(|folder| biome(&workspace::root().join(folder)))
 }
 
 fn go(places: &Places) -> Outcome {
