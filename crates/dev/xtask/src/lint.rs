@@ -106,6 +106,7 @@ fn python(places: &Places) -> Outcome {
         (&placement, "../contract:../camunda8"),
         (&folder(search_test::FOLDER), "../contract:../camunda8"),
         (&folder("packages/python"), ""),
+        (&folder("tests/runtimes"), ""),
     ] {
         run_quietly(&mut ruff("check", program))?;
         run_quietly(ruff("format", program).arg("--diff"))?;
