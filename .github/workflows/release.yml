@@ -77,11 +77,13 @@ jobs:
         with:
           node-version: 22
           package-manager-cache: false
-          registry-url: https://registry.npmjs.org
       - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
         with:
           name: packages
-      - run: npm publish ./*.tgz --ignore-scripts --tag ${{ contains(github.ref_name, '-') && 'next' || 'latest' }}
+      - run: |
+          registry=$(npm config get registry)
+          npm config set "${registry#https:}:_authToken" "$NODE_AUTH_TOKEN"
+          npm publish ./*.tgz --ignore-scripts --tag ${{ contains(github.ref_name, '-') && 'next' || 'latest' }}
         env:
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
 
@@ -109,7 +111,7 @@ jobs:
         env:
           # USERNAME:PASSWORD of a Central Portal user token, in base64.
           TOKEN: ${{ secrets.MAVEN_CENTRAL_TOKEN }}
-          API: https://central.sonatype.com/api/v1/publisher
+          API: ${{ vars.MAVEN_CENTRAL_API }}
         run: |
           post() { curl --silent --show-error --fail --request POST --header "Authorization: Bearer $TOKEN" "$@"; }
           id=$(post --form bundle=@bundle.zip "$API/upload?publishingType=AUTOMATIC")
@@ -117,6 +119,7 @@ jobs:
             status=$(post "$API/status?id=$id")
             case $(jq --raw-output .deploymentState <<< "$status") in
               PUBLISHING | PUBLISHED) exit 0 ;;
-              FAILED) echo "::error::$status"; exit 1 ;;
+              PENDING | VALIDATING | VALIDATED) ;;
+              *) echo "::error::$status"; exit 1 ;;
             esac
           done
