@@ -63,14 +63,18 @@ impl RestArgs {
         ApiClient::rest(&server, timeout).ok()?.get(path).ok()
     }
 
-    /// The same with credentials.
+    /// The same with credentials. It guesses no port: behind a port mapping, that could be another server's.
     pub fn get_optional(
         &self,
         connection: &ConnectionArgs,
         path: &str,
         timeout: Duration,
     ) -> Option<Value> {
-        ApiClient::rest(&self.find(connection, timeout).ok()??, timeout).ok()?.get(path).ok()
+        let server = match self.given(connection) {
+            Some(address) => connection.rest(&address).ok()?,
+            None => tunnel(&connection.gateway().ok()?, timeout).ok()??,
+        };
+        ApiClient::rest(&server, timeout).ok()?.get(path).ok()
     }
 
     /// The REST API that the settings or the gateway name.

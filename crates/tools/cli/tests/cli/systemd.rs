@@ -33,7 +33,7 @@ fn it_serves_once_it_has_notified_and_survives_sighup() {
     let (mut command, journal) = service(&["--grpc-port", &grpc.port().to_string()]);
     let mut process = command.env("NOTIFY_SOCKET", path).spawn().unwrap();
     let signal =
-        |name| Command::new("kill").args([name, &process.id().to_string()]).status().unwrap();
+        |name: &str| Command::new("kill").args([name, &process.id().to_string()]).status().unwrap();
 
     let mut message = [0; 64];
     let received = socket.recv(&mut message);
