@@ -101,7 +101,8 @@ const Alert = ({ title, children }: { title: string; children: preact.ComponentC
 function Brokers({ cluster: { brokers, partitionsCount } }: { cluster: Page }) {
   const partitions = Array.from({ length: partitionsCount }, (_, at) => at + 1);
   return (
-    <section class="sheet scrolled">
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a keyboard must be able to scroll a wide table
+    <section class="sheet scrolled" tabIndex={0}>
       <table aria-label="Brokers and partitions" class="brokers">
         <thead>
           <tr>
