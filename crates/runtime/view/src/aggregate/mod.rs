@@ -5,5 +5,6 @@ pub(crate) mod bodies;
 pub(crate) mod delta;
 pub(crate) mod documents;
 pub(crate) mod job_assignments;
+mod references;
 pub(crate) mod rollups;
 pub(crate) mod states;
