@@ -113,7 +113,11 @@ pub(crate) const ERASURE_WAIT_POLLS: u32 = 10;
 /// Documents in one query for their references: at most some hundred KB.
 pub(crate) const DOCUMENTS_ERASED_AT_ONCE: usize = 500;
 
-/// Timeout of that query, which is that of a client's search.
+/// Scans for the references to those documents, until two agree. Three suffice unless instances come and go, or other
+/// replicas erase at the same time.
+pub(crate) const DOCUMENT_SCANS_MAX: usize = 8;
+
+/// Timeout of a query for references, which is that of a client's search.
 pub(crate) const DOCUMENT_QUERY_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(15);
 
 /// Views that are erased at a time. Each mostly waits between its steps, and holds a bit for each key of its history.

@@ -238,6 +238,8 @@ skep_protocol::messages! {
         pub analytics: Option<Box<Analytics>> = 14,
         /// For documents: the distinct references of existing instances.
         pub references: Vec<DocumentReference> = 25,
+        /// For documents: a checksum of the instances that refer to them, including deleted ones that await erasure.
+        pub holders: u32 = 26,
     }
 
     /// The changes after a position.

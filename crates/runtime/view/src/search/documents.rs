@@ -1,6 +1,9 @@
 //! Finds the instances that keep documents from being erased.
 
+use std::collections::BTreeSet;
+
 use rusqlite::Connection;
+use skep_protocol::Key;
 
 use crate::error::ViewError;
 use crate::request::{DocumentQuery, DocumentReference, ViewResponse};
@@ -9,8 +12,9 @@ use crate::request::{DocumentQuery, DocumentReference, ViewResponse};
 const IS_INDEXED: &str =
     "SELECT position = 0 OR EXISTS (SELECT 1 FROM erasure WHERE unscanned_from IS NULL) FROM place";
 
-const REFERENCES: &str = "SELECT DISTINCT r.id, r.hash, r.tenant FROM document_reference r
-    CROSS JOIN process_instance p ON p.key = r.instance WHERE r.id = ?";
+const REFERENCES: &str =
+    "SELECT instance, EXISTS (SELECT 1 FROM process_instance WHERE key = instance), hash, tenant
+    FROM document_reference WHERE id = ?";
 
 pub(crate) fn run(
     connection: &Connection,
@@ -22,10 +26,14 @@ pub(crate) fn run(
     let mut response = ViewResponse::default();
     let mut references = connection.prepare_cached(REFERENCES)?;
     for id in &query.ids {
+        let mut distinct = BTreeSet::new();
         for found in references.query_map([id], |row| row.try_into())? {
-            let (id, hash, tenant) = found?;
-            response.references.push(DocumentReference { id, hash, tenant });
+            let (instance, exists, hash, tenant): (Key, bool, String, String) = found?;
+            response.holders = crc32c::crc32c_append(response.holders, &instance.to_le_bytes());
+            distinct.extend(exists.then_some((hash, tenant)));
         }
+        let reference = |(hash, tenant)| DocumentReference { id: id.clone(), hash, tenant };
+        response.references.extend(distinct.into_iter().map(reference));
     }
     let mut instance = connection.prepare_cached("SELECT 1 FROM process_instance WHERE key = ?")?;
     for key in &query.instances {

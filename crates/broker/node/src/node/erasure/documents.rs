@@ -10,20 +10,14 @@ use std::io;
 use std::sync::{Arc, Weak};
 
 use skep_documents::{Documents, Error, Header};
-use skep_engine::read::{
-    BufferedMessageField, ClusterVariableField, Condition, Search, StateQuery, StateResult, Test,
-};
 use skep_protocol::key::partition_of;
 use skep_protocol::{Key, NO_KEY, PartitionId};
-use skep_view::{DeletedInstances, DocumentQuery, DocumentReference, View, ViewQuery, ViewRequest};
+use skep_view::{DeletedInstances, DocumentReference, View};
 
-use super::{Obstacle, Pass};
-use crate::limits::{DOCUMENT_QUERY_TIMEOUT, DOCUMENTS_ERASED_AT_ONCE};
+use super::references::{instance, retain_unused};
+use super::{Obstacle, Pass, text};
+use crate::limits::DOCUMENTS_ERASED_AT_ONCE;
 use crate::node::RunningNode;
-
-fn text(error: impl std::fmt::Display) -> Obstacle {
-    error.to_string()
-}
 
 /// Calls the store on a blocking thread. The second argument is dead once the future is dropped.
 async fn call<T: Send + 'static>(
@@ -90,12 +84,7 @@ impl Pass {
         let mut deferred = Vec::new();
         for some in headers.chunks(DOCUMENTS_ERASED_AT_ONCE) {
             let (node, mut unused) = (RunningNode(self.node()?), some.to_vec());
-            // First, because a correlation moves a reference from a message to an instance.
-            let buffered = buffered_hashes(&node, some).await?;
-            for partition in 1..=node.partitions() {
-                retain_unreferenced(&node, partition, &mut unused).await?;
-            }
-            retain_outside_cluster_variables(&node, &mut unused).await?;
+            let buffered = retain_unused(&mut unused, &node).await?;
             drop(node);
             deferred.extend(unused.extract_if(.., |it| buffered.contains(&it.content_hash)));
             let deleted = call(store, move |store, _| {
@@ -144,100 +133,4 @@ async fn referenced(
             .collect()
     });
     headers.await
-}
-
-/// The instance that the metadata of a document names.
-fn instance(header: &Header) -> Option<Key> {
-    header.metadata.process_instance_key.and_then(|key| u64::try_from(key).ok())
-}
-
-/// A search for one row that has the hash of one of these documents.
-fn by_hash<'a>(field: i32, test: Test, headers: impl Iterator<Item = &'a Header>) -> Search {
-    let operands = headers.map(|it| it.content_hash.as_str().into()).collect();
-    let condition = Condition { field, test: test.into(), operands, ..Condition::default() };
-    Search { conditions: vec![condition], limit: 1, ..Search::default() }
-}
-
-/// The hashes of these documents that buffered messages have, and maybe others.
-async fn buffered_hashes(
-    node: &RunningNode,
-    headers: &[Header],
-) -> Result<BTreeSet<String>, Obstacle> {
-    let failed =
-        |reason: String| format!("cannot search the buffered messages for references: {reason}");
-    let mut hashes = BTreeSet::new();
-    for partition in 1..=node.partitions() {
-        loop {
-            let unseen = headers.iter().filter(|it| !hashes.contains(&it.content_hash));
-            let search = by_hash(BufferedMessageField::ContentHash.into(), Test::In, unseen);
-            let search = Search { limit: DOCUMENTS_ERASED_AT_ONCE as u32, ..search };
-            let found =
-                node.read(partition, StateQuery::BufferedMessages(search), DOCUMENT_QUERY_TIMEOUT);
-            let StateResult::BufferedMessages(page) = found.await.map_err(text).map_err(failed)?
-            else {
-                return Err(failed("an unexpected response".to_owned()));
-            };
-            let known = hashes.len();
-            hashes.extend(page.rows.into_iter().flat_map(|it| it.content_hashes));
-            if hashes.len() == known {
-                break;
-            }
-        }
-    }
-    Ok(hashes)
-}
-
-/// Keeps those of some documents that belong to no instance of a partition.
-async fn retain_unreferenced(
-    node: &RunningNode,
-    partition: PartitionId,
-    headers: &mut Vec<Header>,
-) -> Result<(), Obstacle> {
-    let ids = headers.iter().map(|it| it.id.clone()).collect();
-    let query = DocumentQuery { ids, instances: headers.iter().filter_map(instance).collect() };
-    let request = ViewRequest { position: 0, question: Some(ViewQuery::Documents(query)) };
-    let failed =
-        |reason: String| format!("cannot ask partition {partition} for references: {reason}");
-    let found = node
-        .search(partition, request, DOCUMENT_QUERY_TIMEOUT)
-        .await
-        .map_err(text)
-        .map_err(failed)?;
-    match found.problem {
-        Some(problem) => return Err(failed(problem.reason)),
-        None if found.is_stale => return Err(failed("it has no leader".to_owned())),
-        None => {}
-    }
-    headers.retain(|header| {
-        let is_referenced = found.references.iter().any(|it| {
-            it.id == header.id
-                && (it.hash.is_empty() || it.hash == header.content_hash)
-                && (header.tenants.is_empty() || header.tenants.contains(&it.tenant))
-        });
-        !is_referenced && instance(header).is_none_or(|it| !found.keys.contains(&it))
-    });
-    Ok(())
-}
-
-/// Keeps those of some documents whose hash is in no cluster variable.
-async fn retain_outside_cluster_variables(
-    node: &RunningNode,
-    headers: &mut Vec<Header>,
-) -> Result<(), Obstacle> {
-    let failed =
-        |reason: String| format!("cannot search the cluster variables for references: {reason}");
-    while !headers.is_empty() {
-        let search = by_hash(ClusterVariableField::Value.into(), Test::Phrase, headers.iter());
-        let query = StateQuery::ClusterVariables(search);
-        let found =
-            node.read(1, query, DOCUMENT_QUERY_TIMEOUT).await.map_err(text).map_err(failed)?;
-        let StateResult::ClusterVariables(page) = found else {
-            return Err(failed("an unexpected response".to_owned()));
-        };
-        let Some(value) = page.rows.first().map(|it| it.json.to_lowercase()) else { break };
-        if headers.extract_if(.., |it| value.contains(&it.content_hash)).count() == 0 {
-            return Err(failed("a match has none of them".to_owned()));
-        }
-    }
-    Ok(())
 }

@@ -4,6 +4,7 @@
 //! state: after a failure or a restart the next one makes up for it.
 
 mod documents;
+mod references;
 mod storage;
 
 use std::fmt::Display;
@@ -98,6 +99,10 @@ async fn run(mut pass: Pass, within: Duration) {
 
 /// A part of a pass has failed, for this reason.
 type Obstacle = String;
+
+fn text(error: impl Display) -> Obstacle {
+    error.to_string()
+}
 
 fn stopping<E>(_: E) -> Obstacle {
     "the broker is stopping".to_owned()
