@@ -18,6 +18,7 @@ EXPERIMENT = host.REPOSITORY / "experiments/production-s/deployment-distribution
 SKEP = "payload/usr/bin/skep"
 NAMESPACE = "--namespace=skep"
 BROKERS = 3
+GATEWAYS = 2
 
 
 def the_chart_installs_under_the_restricted_pod_security_standard(_: Machine) -> None:
@@ -76,7 +77,7 @@ def pods() -> dict[str, Json]:
 def expect_ready_without_restarts() -> None:
     containers = [pod["status"]["containerStatuses"][0] for pod in pods().values()]
     states = [(it["ready"], it["restartCount"]) for it in containers]
-    expect("readiness and restarts", states, [(True, 0)] * BROKERS)
+    expect("readiness and restarts", states, [(True, 0)] * (BROKERS + GATEWAYS))
 
 
 if __name__ == "__main__":

@@ -2,12 +2,16 @@
 
 use std::time::Duration;
 
-/// Timeout of each handshake step. The peer may first have to wait for `SILENCE_MAX`, to be sure that this node's
-/// previous process is gone.
-pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_millis(1_500);
+/// A broker's timeout of each handshake step, unless that of its links is longer. The peer may first have to wait for
+/// `SILENCE_MAX`, to be sure that this node's previous process is gone.
+pub const HANDSHAKE_TIMEOUT_MIN: Duration = Duration::from_millis(1_500);
+
+/// A gateway's timeout of a handshake. It learns the brokers' timeouts only from their response, so it allows for
+/// saturated CPUs. A dead connection breaks sooner.
+pub const GATEWAY_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Inbound connections that have not sent their hello yet: every broker of a large cluster at once. Further ones wait,
-/// at most for [`HANDSHAKE_TIMEOUT`].
+/// at most for the timeout of a handshake step.
 pub const STRANGERS_MAX: usize = 64;
 
 /// Initial backoff before an unreachable node is dialled again.

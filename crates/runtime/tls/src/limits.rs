@@ -16,11 +16,8 @@ pub const EXPIRY_WARNING: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 /// Interval at which an expiry warning is repeated: often enough to be seen, too seldom to be filtered out.
 pub const EXPIRY_WARNING_INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Deadline of a handshake on an API port: it allows for a few retransmissions on a slow link.
+/// Deadline of a handshake: it allows for a few retransmissions on a slow link, and for saturated CPUs.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Deadline of a handshake between nodes: it takes milliseconds, and a lost link must come back quickly.
-pub const CLUSTER_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a rejected peer has to read the reason and disconnect: several round trips.
 pub const LINGER_TIMEOUT: Duration = Duration::from_secs(1);

@@ -3,12 +3,14 @@
 //! The dialling side sends a hello, and the other responds with its own hello or a rejection. To keep the connection as
 //! a link, the dialling side then confirms with a heartbeat.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use skep_broker_api::NodeName;
 use skep_env::net::Connection;
 use tokio::time::timeout;
 
-use crate::limits::HANDSHAKE_TIMEOUT;
+use crate::limits::{GATEWAY_HANDSHAKE_TIMEOUT, HANDSHAKE_TIMEOUT_MIN};
 use crate::network::frame::{Frame, HandshakeRejection, Hello};
 
 /// Why a handshake failed.
@@ -28,10 +30,15 @@ pub(crate) async fn send(connection: &mut Connection, frame: &Frame) -> Result<(
     sent.map_err(|error| HandshakeError::Unreachable(error.to_string()))
 }
 
-/// Waits for the next frame, and also returns those that arrived with it.
-async fn receive(connection: &mut Connection) -> Result<(Frame, Vec<Bytes>), HandshakeError> {
+/// Waits for the next frame, and also returns those that arrived with it. A peer may be as slow here as on a link.
+async fn receive(
+    connection: &mut Connection,
+    silence: Duration,
+) -> Result<(Frame, Vec<Bytes>), HandshakeError> {
     let mut frames = Vec::new();
-    match timeout(HANDSHAKE_TIMEOUT, connection.receiver.receive(&mut frames)).await {
+    match timeout(silence.max(HANDSHAKE_TIMEOUT_MIN), connection.receiver.receive(&mut frames))
+        .await
+    {
         Ok(Ok(())) => {}
         Ok(Err(error)) => return Err(HandshakeError::Unreachable(error.to_string())),
         Err(_) => return Err(HandshakeError::Unreachable("the handshake timed out".to_owned())),
@@ -51,7 +58,7 @@ pub(crate) async fn introduce(
     mine: &Hello,
 ) -> Result<Hello, HandshakeError> {
     send(connection, &Frame::Hello(mine.clone())).await?;
-    match receive(connection).await? {
+    match receive(connection, mine.link_silence.unwrap_or(GATEWAY_HANDSHAKE_TIMEOUT)).await? {
         (Frame::Hello(theirs), _) => {
             check(mine, &theirs).map_err(HandshakeError::Refused)?;
             Ok(theirs)
@@ -67,8 +74,11 @@ pub(crate) async fn confirm(connection: &mut Connection) -> Result<(), Handshake
 }
 
 /// Accepting side: waits for the peer's hello.
-pub(crate) async fn expect_hello(connection: &mut Connection) -> Result<Hello, HandshakeError> {
-    match receive(connection).await? {
+pub(crate) async fn expect_hello(
+    connection: &mut Connection,
+    silence: Duration,
+) -> Result<Hello, HandshakeError> {
+    match receive(connection, silence).await? {
         (Frame::Hello(theirs), _) => Ok(theirs),
         (other, _) => Err(unexpected("a hello", &other)),
     }
@@ -77,8 +87,9 @@ pub(crate) async fn expect_hello(connection: &mut Connection) -> Result<Hello, H
 /// Accepting side: waits for the confirmation, and returns the frames that arrived after it.
 pub(crate) async fn expect_confirmation(
     connection: &mut Connection,
+    silence: Duration,
 ) -> Result<Vec<Bytes>, HandshakeError> {
-    match receive(connection).await? {
+    match receive(connection, silence).await? {
         (Frame::Heartbeat, early) => Ok(early),
         (other, _) => Err(unexpected("a heartbeat", &other)),
     }
@@ -193,6 +204,7 @@ pub(super) mod tests {
             destination: None,
             claim: None,
             progress: Default::default(),
+            link_silence: None,
             protection: skep_broker_api::Protection::Open,
         }
     }

@@ -46,7 +46,10 @@ impl Cluster {
         self.up(&link);
         let cluster = self.clone();
         let receiving = link.clone();
-        run(link.clone(), connection, early, self.parts.link_silence, move |frame| {
+        // A gateway has no Raft timeouts of its own.
+        let adopted = link.peer.link_silence.filter(|_| self.parts.name.broker().is_none());
+        let silence = adopted.unwrap_or(self.parts.link_silence);
+        run(link.clone(), connection, early, silence, move |frame| {
             cluster.handle_frame(&receiving, frame)
         })
         .await;

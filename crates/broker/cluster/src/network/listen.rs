@@ -44,7 +44,7 @@ pub(super) async fn listen(cluster: Arc<Cluster>, mut listener: Box<dyn Listener
 
 async fn admit(cluster: Arc<Cluster>, mut connection: Connection, permit: OwnedSemaphorePermit) {
     let peer = connection.peer.clone();
-    let theirs = match expect_hello(&mut connection).await {
+    let theirs = match expect_hello(&mut connection, cluster.parts.link_silence).await {
         Ok(theirs) => theirs,
         Err(error) => {
             tracing::debug!(peer, ?error, "dropped a connection without a valid handshake");
@@ -119,7 +119,7 @@ async fn accept_link(
     {
         return Ok(());
     }
-    let early = expect_confirmation(&mut connection).await?;
+    let early = expect_confirmation(&mut connection, cluster.parts.link_silence).await?;
     let link = cluster.begin_link(theirs);
     cluster.run_link(link, connection, early).await;
     Ok(())

@@ -58,7 +58,7 @@ pub struct ClusterParts {
     pub zone: Option<Zone>,
     /// Opens and accepts connections.
     pub network: Arc<dyn Network>,
-    /// A link that is silent for this long is closed.
+    /// A link that is silent for this long is closed. A gateway prefers the timeout of its peer.
     pub link_silence: Duration,
     /// The interval of Raft's heartbeats; `None` for gateways.
     pub heartbeat_interval: Option<Duration>,
@@ -165,6 +165,7 @@ impl Cluster {
             levels: self.parts.features.levels(),
             protection: self.parts.protection.announced(),
             progress: progress.unwrap_or_default(),
+            link_silence: self.parts.name.broker().map(|_| self.parts.link_silence),
             destination: None,
             claim: Some(Box::new(self.parts.local.stored().claim.clone())),
         }

@@ -198,6 +198,7 @@ mod tests {
             destination: None,
             claim: None,
             progress: Default::default(),
+            link_silence: None,
             protection: skep_broker_api::Protection::Open,
         }
     }

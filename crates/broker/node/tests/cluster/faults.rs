@@ -371,3 +371,27 @@ async fn a_stream_is_known_although_the_words_of_its_beginning_and_end_were_lost
     until(broker, |_| broker.job_streams().is_empty()).await;
     cluster.stop().await;
 }
+
+#[tokio::test]
+async fn a_gateway_tolerates_as_much_silence_as_the_broker_does() {
+    /// Three times the silence that the default timeouts allow.
+    const HEARTBEATS: u64 = 30;
+    let peers = free_addresses(1);
+    let machine = with_faults(Environment::system(), Some(0), false, Box::new(|_| unreachable!()));
+    let points = machine.faults.clone().unwrap();
+    let mut config = config(0, &peers, 1);
+    config.timeouts.election = TIMEOUT;
+    let broker = RunningNode::start(config, machine).await.unwrap();
+    let gateway = start_gateway(&peers[&0]).await;
+    let is_linked = |topology: &Topology| !topology.brokers.is_empty();
+    until(&gateway, is_linked).await;
+
+    points.arm(messages(FaultKind::Drop, "broker-0", "gateway"), &broker.fault_targets()).unwrap();
+    let dropped = async || {
+        assert!(is_linked(&gateway.topology()));
+        points.list()[0].hits
+    };
+    eventually(dropped, |hits| *hits >= HEARTBEATS).await;
+    gateway.shutdown().await;
+    broker.shutdown().await;
+}

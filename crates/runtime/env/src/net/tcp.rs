@@ -27,6 +27,9 @@ const HEAD_BYTES: usize = 8;
 /// Sent instead of a frame header to a plaintext peer by a node that requires TLS. Its length field is invalid.
 pub const TLS_REQUIRED: &[u8; HEAD_BYTES] = b"NEED TLS";
 
+/// The start of a TLS connection. As a frame header it would announce over 64 KB, which no first frame has.
+pub const TLS_CLIENT_HELLO: &[u8; 3] = &[0x16, 3, 1];
+
 /// Frames up to this size are gathered into one buffer; larger ones are written from where they
 /// lie, because a copy would cost more than a system call.
 const GATHERED_BYTES_MAX: usize = 64 * 1024;
@@ -144,7 +147,11 @@ pub fn framed(
         peer,
         sender: Box::new(Sender { write, buffer: BytesMut::new() }),
         // `BytesMut` makes each later buffer at least as large as its first.
-        receiver: Box::new(Receiver { read, buffer: BytesMut::with_capacity(READ_BYTES) }),
+        receiver: Box::new(Receiver {
+            read,
+            buffer: BytesMut::with_capacity(READ_BYTES),
+            is_first: true,
+        }),
     }
 }
 
@@ -207,6 +214,8 @@ impl<W: AsyncWrite + Send + Unpin> FrameSender for Sender<W> {
 struct Receiver<R> {
     read: R,
     buffer: BytesMut,
+    /// No frame header has arrived yet.
+    is_first: bool,
 }
 
 impl<R> Receiver<R> {
@@ -218,6 +227,11 @@ impl<R> Receiver<R> {
         if head == TLS_REQUIRED {
             let text =
                 "the peer requires TLS; set --cluster-tls-cert and --cluster-tls-key on this node";
+            return Err(io::Error::new(io::ErrorKind::InvalidData, text));
+        }
+        // A peer that prefers TLS falls back to plaintext only when the connection closes.
+        if std::mem::take(&mut self.is_first) && head.starts_with(TLS_CLIENT_HELLO) {
+            let text = "the peer uses TLS, and this node has --cluster-tls off";
             return Err(io::Error::new(io::ErrorKind::InvalidData, text));
         }
         let mut head = &head[..];

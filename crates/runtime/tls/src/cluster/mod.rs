@@ -21,14 +21,11 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 use self::config::Configs;
 pub use self::config::{ClusterMode, ClusterTlsSettings};
 use crate::failure::{FailureLog, explain, linger};
-use crate::limits::{CLUSTER_HANDSHAKE_TIMEOUT, CLUSTER_HANDSHAKES_MAX};
+use crate::limits::{CLUSTER_HANDSHAKES_MAX, HANDSHAKE_TIMEOUT};
 use crate::reload::Reloading;
 
 /// The port's name in logs and metrics.
 const PORT: &str = "cluster";
-
-/// The start of a TLS connection. As a frame header it would announce over 64 KB, which no first frame has.
-const CLIENT_HELLO: [u8; 3] = [0x16, 3, 1];
 
 /// The server's confirmation of the client's certificate.
 const ACCEPTED: u8 = 1;
@@ -70,9 +67,9 @@ impl TlsNetwork {
     }
 
     async fn server_handshake(&self, mut stream: TcpStream, peer: &str) -> io::Result<Connection> {
-        let mut first = [0; CLIENT_HELLO.len()];
+        let mut first = [0; tcp::TLS_CLIENT_HELLO.len()];
         let seen = stream.peek(&mut first).await?;
-        if first[..seen] == CLIENT_HELLO[..seen] {
+        if first[..seen] == tcp::TLS_CLIENT_HELLO[..seen] {
             let acceptor = TlsAcceptor::from(self.configs.current().server);
             let mut stream = match acceptor.accept(stream).into_fallible().await {
                 Ok(stream) => stream,
@@ -110,7 +107,7 @@ impl TlsNetwork {
 async fn with_deadline(
     handshake: impl Future<Output = io::Result<Connection>>,
 ) -> io::Result<Connection> {
-    let outcome = timeout(CLUSTER_HANDSHAKE_TIMEOUT, handshake).await;
+    let outcome = timeout(HANDSHAKE_TIMEOUT, handshake).await;
     outcome.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }
 

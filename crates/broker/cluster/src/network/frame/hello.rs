@@ -1,5 +1,7 @@
 //! The handshake frames.
 
+use std::time::Duration;
+
 use bytes::BufMut;
 use skep_broker_api::{NodeName, Protection, Zone};
 use skep_protocol::FeatureLevel;
@@ -68,6 +70,8 @@ pub struct Hello {
     pub(crate) protection: Protection,
     /// How far it has seen the brokers' data folders come. Earlier releases do not send it, and skip it.
     pub(crate) progress: Histories,
+    /// A broker's heartbeat timeout of links, which gateways adopt. Earlier releases do not send it, and skip it.
+    pub(crate) link_silence: Option<Duration>,
 }
 
 /// The address that a node has dialled, before name resolution.
@@ -150,6 +154,10 @@ impl Hello {
             out.put_u8(PROGRESS_TAG);
             put_text(out, &serde_json::to_string(&self.progress).unwrap_or_default());
         }
+        if let Some(silence) = self.link_silence {
+            out.put_u8(SILENCE_TAG);
+            out.put_u32_le(u32::try_from(silence.as_millis()).unwrap_or(u32::MAX));
+        }
     }
 
     /// Ignores trailing fields, which later versions may add.
@@ -196,6 +204,7 @@ impl Hello {
             claim: claim(reader)?,
             protection: protection(reader)?,
             progress: progress(reader)?,
+            link_silence: link_silence(reader)?,
         };
         reader.rest();
         Ok(hello)
@@ -257,6 +266,17 @@ fn progress(reader: &mut Reader) -> Result<Histories, FrameError> {
     reader.u8()?;
     serde_json::from_str(&reader.text()?)
         .map_err(|_| FrameError::Malformed("an invalid folder history"))
+}
+
+/// The tag of the optional heartbeat timeout, in milliseconds.
+const SILENCE_TAG: u8 = b'T';
+
+fn link_silence(reader: &mut Reader) -> Result<Option<Duration>, FrameError> {
+    if reader.0.first() != Some(&SILENCE_TAG) {
+        return Ok(None);
+    }
+    reader.u8()?;
+    Ok(Some(Duration::from_millis(reader.u32()?.into())))
 }
 
 /// The rejection of a handshake.

@@ -33,6 +33,7 @@ fn hello(name: NodeName, purpose: ConnectionPurpose) -> Hello {
         destination: None,
         claim: None,
         progress: Default::default(),
+        link_silence: None,
         protection: skep_broker_api::Protection::Open,
     }
 }
@@ -228,6 +229,13 @@ fn a_hello_may_name_its_destination() {
         });
         assert_eq!(Frame::decode(frame.encode()), Ok(frame));
     }
+}
+
+#[test]
+fn a_hello_may_carry_the_heartbeat_timeout() {
+    let link_silence = Some(std::time::Duration::from_secs(120));
+    let hello = Hello { link_silence, ..hello(NodeName::Broker(2), ConnectionPurpose::Link) };
+    assert_eq!(Frame::decode(Frame::Hello(hello.clone()).encode()), Ok(Frame::Hello(hello)));
 }
 
 #[test]

@@ -60,6 +60,7 @@ fn peer() -> Hello {
         destination: None,
         claim: None,
         progress: Default::default(),
+        link_silence: None,
         protection: skep_broker_api::Protection::Open,
     }
 }
