@@ -1,9 +1,9 @@
 //! Reads the most frequent records without allocating, for a reader that keeps none of them.
 
 use super::*;
-use crate::JobIntent;
 use crate::codec::{Outline, Unread};
 use crate::protobuf::{self, Overwrite, take_varint};
+use crate::{JobIntent, Record};
 
 const JOB: u8 = ValueType::Job as u8;
 

@@ -1,11 +1,13 @@
 use super::*;
 use crate::codec::{Unread, decode_entries, encode_entry, encode_entry_at, positions};
-use crate::{Caller, FeatureLevel, JobIntent, JobRecord, RecordType, Rejection, RejectionType};
+use crate::{
+    Caller, FeatureLevel, JobIntent, JobRecord, Record, RecordType, Rejection, RejectionType,
+};
 
-const KEY: Key = 2_251_799_813_685_249;
+pub(super) const KEY: Key = 2_251_799_813_685_249;
 
 /// A job's completion that sets two variables of its document and a computed one, with a rejected command inside.
-fn sample() -> Vec<Record> {
+pub(super) fn sample() -> Vec<Record> {
     let document = Bytes::from_static(b"\x82\xa1a\xa5first\xa1b\xa6second");
     let job = JobRecord {
         job_type: "pay".to_owned(),
@@ -109,32 +111,6 @@ fn an_entry_may_begin_with_any_record() {
 }
 
 #[test]
-fn an_element_is_the_delta_of_its_whole_protobuf() {
-    let values = (0..200_u64).map(|at| ProcessInstanceRecord {
-        bpmn_process_id: "p".repeat(at as usize / 50),
-        version: at as u32 / 70,
-        process_definition_key: KEY + at / 30,
-        process_instance_key: KEY * (at / 7 % 3),
-        element_id: "element_".repeat(at as usize / 3 % 4),
-        tokens_taken: u32::from(at.is_multiple_of(5)),
-        ..Default::default()
-    });
-    let values: Vec<_> = values.collect();
-    let (mut writer, mut previous) = (Writer::default(), Vec::<u8>::new());
-    for value in &values {
-        let whole = value.encode_to_vec();
-        let shared = whole.iter().zip(&previous).take_while(|(new, old)| new == old).count();
-        let (mut bytes, mut expected) = (Vec::new(), Vec::new());
-        writer.element(value, &mut bytes);
-        put_length(shared, &mut expected);
-        put_length(whole.len() - shared, &mut expected);
-        expected.extend_from_slice(&whole[shared..]);
-        assert_eq!(bytes, expected, "{value:?}");
-        previous = whole;
-    }
-}
-
-#[test]
 fn level_1_keeps_the_layout_of_its_releases() {
     let (mut at_level, mut fixed) = (Vec::new(), Vec::new());
     encode_entry_at(FeatureLevel::V1, &sample(), &mut at_level);
@@ -184,42 +160,6 @@ fn lent_records_equal_decoded_ones() {
     let whole = encoded(&sample());
     for length in 1..whole.len() {
         assert!(lent(&whole[..length]).is_err(), "{length}");
-    }
-}
-
-#[test]
-fn a_sibling_has_the_bytes_of_any_record() {
-    let changes: [fn(&mut Record, &mut VariableRecord); 9] = [
-        |_, _| {},
-        |_, variable| variable.name = "n".repeat(127),
-        |_, variable| variable.value = Bytes::from(vec![0xc3; 200]),
-        // These are no siblings.
-        |_, variable| variable.name = "n".repeat(128),
-        |_, variable| variable.scope_key += 2,
-        |_, variable| variable.tenant_id = "other".to_owned(),
-        |record, _| record.key += 1,
-        |record, _| record.source_position += 1,
-        |record, _| record.rejection = Some(Rejection::new(RejectionType::NotFound, "gone")),
-    ];
-    for (index, change) in changes.into_iter().enumerate() {
-        let mut records = sample();
-        let Payload::Variable(intent, mut variable) = records[3].payload.clone() else { panic!() };
-        change(&mut records[3], &mut variable);
-        records[3].payload = Payload::Variable(intent, variable);
-        let write = |tries_siblings: bool| {
-            let mut writer = Writer { first_position: 7, ..Writer::default() };
-            let (mut out, mut siblings) = (Vec::new(), 0);
-            for record in &records {
-                if tries_siblings && writer.sibling(record, &mut out) {
-                    siblings += 1;
-                } else {
-                    writer.record(record, &mut out);
-                }
-            }
-            (out, siblings)
-        };
-        let (plain, _) = write(false);
-        assert_eq!(write(true), (plain, usize::from(index < 3)), "change {index}");
     }
 }
 
