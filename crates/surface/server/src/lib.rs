@@ -12,7 +12,7 @@
 //! | `resources` | applies and logs the CPU and memory limits, and finds a temporary folder |
 //! | `tls` | loads the certificates and starts their reloading |
 //! | `logging` | installs the log subscriber and changes log levels at run time |
-//! | `journal` | adds priorities to the log under systemd |
+//! | `journald` | adds priorities to the log under systemd |
 //! | `traces` | exports the spans of requests by OTLP |
 //! | `process_metrics` | CPU time and memory of the process as metrics |
 //! | `console` | the web console that `build.rs` embeds |
@@ -31,7 +31,7 @@ mod documents;
 mod evidence;
 mod exporters;
 mod identity;
-mod journal;
+mod journald;
 mod limits;
 mod lint;
 mod logger_aliases;

@@ -21,7 +21,7 @@ use skep_config::{CommonConfig, LogFormat};
 use skep_terminal::failure::Failure;
 use skep_terminal::systemd::is_stderr_journal;
 
-use crate::journal::Journal;
+use crate::journald::Journald;
 use crate::logger_aliases::resolve_aliases;
 
 /// Installs the global subscriber, logs the configuration's warnings, and returns the handle that changes log levels.
@@ -41,7 +41,7 @@ pub fn start(config: &CommonConfig) -> Result<LogControl, Failure> {
 pub fn install(level: LogLevel, format: LogFormat) -> Result<LogControl, Failure> {
     let (filter, handle) = reload::Layer::new(EnvFilter::default());
     let writer = if is_stderr_journal() {
-        BoxMakeWriter::new(Journal)
+        BoxMakeWriter::new(Journald)
     } else {
         BoxMakeWriter::new(io::stderr)
     };

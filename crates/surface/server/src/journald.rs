@@ -7,12 +7,12 @@ use tracing::{Level, Metadata};
 use tracing_subscriber::fmt::MakeWriter;
 
 /// Stderr, when it is the journal.
-pub(crate) struct Journal;
+pub(crate) struct Journald;
 
 /// Writes one event, which the subscriber passes in one call.
 pub(crate) struct EventWriter(Priority);
 
-impl MakeWriter<'_> for Journal {
+impl MakeWriter<'_> for Journald {
     type Writer = EventWriter;
 
     fn make_writer(&self) -> EventWriter {
