@@ -31,6 +31,11 @@ pub(super) fn console_url(addresses: &BoundAddresses, base_path: &str) -> String
     format!("{}/console", rest_url(addresses, base_path))
 }
 
+fn grpc_url(addresses: &BoundAddresses) -> String {
+    let grpc = reachable(addresses.grpc);
+    if addresses.has_tls.grpc { format!("https://{grpc}") } else { grpc.to_string() }
+}
+
 fn rest_url(addresses: &BoundAddresses, base_path: &str) -> String {
     format!("{}://{}{base_path}", scheme(addresses.has_tls.rest), reachable(addresses.rest))
 }
@@ -56,24 +61,40 @@ impl Banner<'_> {
             return Ok(());
         }
         // A closed stdout is no error, so it does not stop the server.
-        print_line(&self.text(addresses, *has_console, took_ms))
+        print_line(&if systemd::is_service() {
+            self.summary(addresses, *has_console, took_ms)
+        } else {
+            self.text(addresses, *has_console, took_ms)
+        })
     }
 
+    /// The summary, with hints for a terminal.
     pub(super) fn text(
         &self,
         addresses: &BoundAddresses,
         has_console: bool,
         took_ms: u64,
     ) -> String {
+        let is_default = addresses.grpc.port() == GRPC_PORT_DEFAULT && !addresses.has_tls.grpc;
+        let address =
+            if is_default { String::new() } else { format!(" --address {}", grpc_url(addresses)) };
+        let mut text = self.summary(addresses, has_console, took_ms);
+        text += "\nNext, in another terminal:\n";
+        for command in self.next {
+            text += &format!("  skep {command}{address}\n");
+        }
+        text + &format!("Ctrl-C shuts the {} down gracefully.", self.role)
+    }
+
+    fn summary(&self, addresses: &BoundAddresses, has_console: bool, took_ms: u64) -> String {
         let (role, version) = (self.role, skep_env::build::full_version());
-        let (grpc, management) = (reachable(addresses.grpc), reachable(addresses.management));
+        let management = reachable(addresses.management);
         let missing = if has_console { "" } else { "  (not included in this build)" };
         let has_tls = addresses.has_tls;
-        let grpc_url = if has_tls.grpc { format!("https://{grpc}") } else { grpc.to_string() };
         let management = format!("{}://{management}", scheme(has_tls.management));
         let base_path = self.config.base_path.to_string();
         let endpoints = [
-            ("gRPC", grpc_url.clone()),
+            ("gRPC", grpc_url(addresses)),
             ("REST", format!("{}/v2", rest_url(addresses, &base_path))),
             ("console", format!("{}{missing}", console_url(addresses, &base_path))),
             ("management", format!("{management}/health  /metrics  /actuator/loggers")),
@@ -91,16 +112,7 @@ impl Banner<'_> {
         } else if is_exposed && is_plaintext {
             text += "\n  Credentials cross the network unencrypted: these ports have no TLS (--tls-cert).\n";
         }
-        if systemd::is_service() {
-            return text;
-        }
-        let is_default = grpc.port() == GRPC_PORT_DEFAULT && !has_tls.grpc;
-        let address = if is_default { String::new() } else { format!(" --address {grpc_url}") };
-        text += "\nNext, in another terminal:\n";
-        for command in self.next {
-            text += &format!("  skep {command}{address}\n");
-        }
-        text + &format!("Ctrl-C shuts the {role} down gracefully.")
+        text
     }
 }
 
