@@ -4,6 +4,3 @@
 pub use skep_protocol::COMPATIBLE_VERSION;
 /// The version in exported records.
 pub use skep_protocol::RECORD_VERSION;
-
-/// Skep's own version.
-pub const SKEP_VERSION: &str = env!("CARGO_PKG_VERSION");

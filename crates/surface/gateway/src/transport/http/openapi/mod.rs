@@ -11,7 +11,6 @@ use self::schema::{Components, pascal_case};
 pub(crate) use self::search::Searchable;
 use super::route::{Inputs, JSON, RequestBody, Route};
 use crate::limits::REQUEST_BYTES_MAX;
-use crate::version::SKEP_VERSION;
 
 const INTRODUCTION: &str = "The REST API of Skep, a BPMN and DMN process engine. The paths under `/v2` \
 are compatible with clients of the Orchestration Cluster API v2.\n\n\
@@ -67,7 +66,7 @@ pub(crate) fn document(routes: &[Route]) -> Value {
         "openapi": "3.1.0",
         "info": {
             "title": "Skep REST API",
-            "version": SKEP_VERSION,
+            "version": skep_env::build::VERSION,
             "description": INTRODUCTION,
             "license": {"name": "Apache-2.0", "identifier": "Apache-2.0"},
         },
