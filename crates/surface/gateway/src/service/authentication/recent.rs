@@ -29,12 +29,22 @@ struct VerifiedToken {
 impl VerifiedToken {
     /// Takes constant time, because a proxy may send the requests of several callers over one connection.
     fn is(&self, header: &[u8], address: IpAddr) -> bool {
-        // `ct_eq` of two slices has an optimization barrier for each byte, and is slower than a digest.
-        let difference = self.header.iter().zip(header).fold(0_u8, |all, (a, b)| all | (a ^ b));
-        self.header.len() == header.len()
-            && self.address == address
-            && bool::from(difference.ct_eq(&0))
+        self.address == address && is_equal(&self.header, header)
     }
+}
+
+/// Compares 8 bytes at a time. `ct_eq` of two slices has an optimization barrier for each byte, and is slower than a digest;
+/// and this crate is optimised for size, so a loop over bytes is not vectorised.
+fn is_equal(one: &[u8], other: &[u8]) -> bool {
+    let ((words, rest), (other_words, other_rest)) = (one.as_chunks(), other.as_chunks());
+    let mut difference = 0;
+    for (word, other) in words.iter().zip(other_words) {
+        difference |= u64::from_ne_bytes(*word) ^ u64::from_ne_bytes(*other);
+    }
+    for (byte, other) in rest.iter().zip(other_rest) {
+        difference |= u64::from(byte ^ other);
+    }
+    one.len() == other.len() && bool::from(difference.ct_eq(&0))
 }
 
 impl Authenticator {
@@ -76,5 +86,23 @@ impl Authenticator {
         };
         *latest = Arc::downgrade(&token);
         Some(recent.insert(token).caller.clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_byte_of_a_token_counts() {
+        for length in 0..50 {
+            let token = vec![7; length];
+            assert!(is_equal(&token, &token.clone()) && !is_equal(&token, &vec![7; length + 1]));
+            for at in 0..length {
+                let mut other = token.clone();
+                other[at] ^= 0x80;
+                assert!(!is_equal(&token, &other), "{at} of {length}");
+            }
+        }
     }
 }
