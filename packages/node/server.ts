@@ -30,13 +30,20 @@ export class Skep {
     this.managementUrl = `http://${address("management")}`;
   }
 
-  static async start({ flags = [], env = {} }: SkepOptions = {}): Promise<Skep> {
-    const supervisor = new Supervisor(flags, env);
-    const timeout = setTimeout(() => supervisor.stop(), TIMEOUT_MS);
-    const logEntry = await supervisor.ready.finally(() => clearTimeout(timeout));
-    if (!logEntry) {
-      throw await supervisor.failure(`exited or was not ready within ${TIMEOUT_MS / 1000} s`);
+  static async start(options: SkepOptions = {}): Promise<Skep> {
+    const { flags = [], env = {}, ...unknown } = options;
+    if (Object.keys(unknown).length > 0 || !Array.isArray(flags)) {
+      const expected = '{ flags: ["--flag", ...], env: { NAME: "value" } }';
+      throw new TypeError(`Skep.start takes ${expected}, not ${JSON.stringify(options)}`);
     }
+    const supervisor = new Supervisor(flags, env);
+    let problem = "exited during its start";
+    const timeout = setTimeout(() => {
+      problem = `was not ready within ${TIMEOUT_MS / 1000} s`;
+      void supervisor.stop();
+    }, TIMEOUT_MS);
+    const logEntry = await supervisor.ready.finally(() => clearTimeout(timeout));
+    if (!logEntry) throw await supervisor.failure(problem);
     supervisor.unref();
     return new Skep(supervisor, logEntry);
   }

@@ -15,9 +15,13 @@ export class Supervisor {
   constructor(flags: readonly string[], env: Record<string, string>) {
     this.child = spawn("/bin/sh", [SUPERVISOR, binary(), ...flags], {
       env: { PATH: process.env.PATH, TMPDIR: process.env.TMPDIR, ...env },
-      stdio: ["pipe", "pipe", "ignore"],
+      stdio: ["pipe", "pipe", "pipe"],
       // Ctrl-C in a debugger must not reach the server.
       detached: true,
+    });
+    // Only the shell's own errors, such as a script that it cannot open.
+    this.child.stderr.on("data", (chunk) => {
+      this.log += chunk;
     });
     this.ended = new Promise((resolve) => this.child.on("close", () => resolve()));
     this.ready = new Promise((resolve, reject) => {
@@ -35,13 +39,13 @@ export class Supervisor {
   /** Lets Node exit while the server runs, which ends the server too. */
   unref(): void {
     this.child.unref();
-    (this.child.stdout as Socket).unref();
+    for (const pipe of [this.child.stdout, this.child.stderr]) (pipe as Socket).unref();
   }
 
   stop(): Promise<void> {
     if (!this.hasEnded) {
       this.child.ref();
-      (this.child.stdout as Socket).ref();
+      for (const pipe of [this.child.stdout, this.child.stderr]) (pipe as Socket).ref();
       this.child.stdin.destroy();
     }
     return this.ended;

@@ -28,6 +28,8 @@ class Skep:
 
     def __init__(self, flags: Sequence[str] = (), env: Mapping[str, str] | None = None) -> None:
         """Start `skep serve` with more flags. It gets `env`, and inherits only PATH and TMPDIR."""
+        if isinstance(flags, str):
+            raise TypeError(f"flags is a list of arguments, such as {flags.split()!r}")
         inherited = {name: os.environ[name] for name in ("PATH", "TMPDIR") if name in os.environ}
         self._log = ""
         self._supervisor = subprocess.Popen(
@@ -61,6 +63,8 @@ class Skep:
 
     def advance_clock(self, duration: timedelta) -> None:
         """Move the clock forward, and return when all due timers have fired."""
+        if not isinstance(duration, timedelta):
+            raise TypeError(f"duration is a timedelta, such as timedelta(days=2), not {duration!r}")
         self._request("POST", "clock/add", offsetMilli=round(duration.total_seconds() * 1000))
 
     def reset(self) -> None:
@@ -89,7 +93,14 @@ class Skep:
 
     def _read_addresses(self) -> dict[str, str]:
         assert self._supervisor.stdout
-        timeout = threading.Timer(TIMEOUT_SECONDS, self._request_stop)
+        problem = "exited during its start"
+
+        def give_up() -> None:
+            nonlocal problem
+            problem = f"was not ready within {TIMEOUT_SECONDS} s"
+            self._request_stop()
+
+        timeout = threading.Timer(TIMEOUT_SECONDS, give_up)
         timeout.start()
         try:
             while line := self._supervisor.stdout.readline().decode(errors="replace"):
@@ -98,7 +109,7 @@ class Skep:
                     return addresses
         finally:
             timeout.cancel()
-        raise self._failure(f"exited or was not ready within {TIMEOUT_SECONDS} s")
+        raise self._failure(problem)
 
     def _request(self, method: str, endpoint: str, **fields: int) -> str:
         path, body = f"/actuator/{endpoint}", json.dumps(fields) if fields else None

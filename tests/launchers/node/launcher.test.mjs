@@ -25,7 +25,13 @@ test("a reset purges", async () => {
 });
 
 test("a failed start has the log", async () => {
-  await assert.rejects(Skep.start({ flags: ["--no-such-flag"] }), /--no-such-flag/);
+  await assert.rejects(Skep.start({ flags: ["--no-such-flag"] }), /exited during.*--no-such-flag/s);
+});
+
+test("wrong options are rejected", async () => {
+  for (const options of [["--mcp"], { flag: ["--mcp"] }, { flags: "--mcp" }]) {
+    await assert.rejects(Skep.start(options), /Skep.start takes/);
+  }
 });
 
 test("a failed reset rejects", async () => {

@@ -20,8 +20,21 @@ def test_starts_without_data_and_in_real_time(skep, repetition):
 
 
 def test_a_failed_start_has_the_log():
-    with pytest.raises(SkepError, match="--no-such-flag"):
+    with pytest.raises(SkepError, match="(?s)exited during its start.*--no-such-flag"):
         Skep(["--no-such-flag"])
+
+
+def test_wrong_types_are_rejected(skep):
+    with pytest.raises(TypeError, match="list of arguments"):
+        Skep("--mcp=true")
+    with pytest.raises(TypeError, match="timedelta"):
+        skep.advance_clock(5)
+
+
+def test_no_temporary_file_stays(tmp_path):
+    with Skep(["--auth", "basic"], {"TMPDIR": str(tmp_path)}):
+        assert list(tmp_path.iterdir())
+    assert not list(tmp_path.iterdir())
 
 
 def test_a_failed_reset_raises():

@@ -52,9 +52,12 @@ final class Supervisor {
 
   /** Returns the log entry with the addresses. */
   String awaitReady(Duration timeout) {
-    var entry = ready.completeOnTimeout(null, timeout.toSeconds(), SECONDS).join();
+    var entry = ready.completeOnTimeout("", timeout.toSeconds(), SECONDS).join();
     if (entry == null) {
-      throw failure("exited or was not ready within " + timeout.toSeconds() + " s");
+      throw failure("exited during its start");
+    }
+    if (entry.isEmpty()) {
+      throw failure("was not ready within " + timeout.toSeconds() + " s");
     }
     return entry;
   }
