@@ -1,6 +1,6 @@
 # Builds the same image as `cargo xtask dist`, without a local toolchain. In the repository's root:
 #
-#   docker build --file deploy/docker/Dockerfile --tag skep:0.1.4 .
+#   docker build --file deploy/docker/Dockerfile --build-arg SKEP_COMMIT=$(git rev-parse HEAD) --tag skep:0.1.4 .
 
 FROM docker.io/library/node:22-bookworm-slim AS node
 
@@ -13,6 +13,8 @@ RUN ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm \
     && apt-get install --yes --only-upgrade libc6 libgcc-s1 ca-certificates dash coreutils
 WORKDIR /src
 COPY . .
+# The context has no .git, so without this the binary reports the commit `unknown`.
+ARG SKEP_COMMIT
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/src/target,sharing=locked \
     cargo xtask dist --only image \

@@ -43,7 +43,7 @@ pub(super) fn stage(
 
 /// Fills `folder` with the supervisor, and with the binary and notices of this platform and of each archive.
 pub(super) fn stage_native(contents: &Contents, archives: &[PathBuf], folder: &Path) -> Outcome {
-    let Contents { root, work, version, machine, .. } = contents;
+    let Contents { root, work, version, commit, machine, .. } = contents;
     let names = ["skep", "NOTICES.txt"];
     files::copy(&root.join(SUPERVISOR), &folder.join("supervise.sh"))?;
     for name in names {
@@ -57,8 +57,15 @@ pub(super) fn stage_native(contents: &Contents, archives: &[PathBuf], folder: &P
         let target = folder.join(platform(machine)?);
         files::create_folder(&target)?;
         let mut tar = Command::new("tar");
-        tar.args(["--strip-components=1", "-xzf"]).arg(archive).arg("-C").arg(target);
+        tar.args(["--strip-components=1", "-xzf"]).arg(archive).arg("-C").arg(&target);
         shell::run(tar.args(names.map(|name| format!("{prefix}{machine}/{name}"))))?;
+        // A binary of another platform cannot be asked.
+        let binary = std::fs::read(target.join("skep")).map_err(shell::cannot("read", archive))?;
+        if !String::from_utf8_lossy(&binary).contains(commit) {
+            return Err(format!(
+                "{file} is no build of {commit}; build all platforms from one commit"
+            ));
+        }
     }
     Ok(())
 }
