@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [advisories, long, valgrind, sim, mutations, size, counts, crash, cluster, chaos, upgrade, s3, login, operaton, feel-oracle, placement, kubernetes, fuzz]
+        step: [advisories, long, valgrind, sim, mutations, size, counts, crash, cluster, chaos, upgrade, s3, login, operaton, feel-oracle, placement, kubernetes, runtimes, launchers, fuzz]
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     # The cluster and Kubernetes tests need root, namespaces, and an init that reaps processes.
@@ -37,7 +37,7 @@ jobs:
           # The upgrade test builds earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - if: matrix.step == 'login' || matrix.step == 'size' || matrix.step == 'counts'
+      - if: matrix.step == 'login' || matrix.step == 'size' || matrix.step == 'counts' || matrix.step == 'launchers'
         uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         with:
           node-version: 22
@@ -47,7 +47,7 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - if: matrix.step == 'login' || matrix.step == 'operaton' || matrix.step == 'feel-oracle'
+      - if: matrix.step == 'login' || matrix.step == 'operaton' || matrix.step == 'feel-oracle' || matrix.step == 'launchers'
         uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
         with:
           distribution: temurin
@@ -65,11 +65,15 @@ jobs:
             advisories) cargo install --locked cargo-deny ;;
             counts | valgrind) apt-get install --yes --no-install-recommends valgrind ;;
             s3) conda_forge seaweedfs=4.18 ;;
-            login | operaton | feel-oracle) apt-get install --yes --no-install-recommends maven python3-venv ;;
+            login | operaton | feel-oracle | launchers) apt-get install --yes --no-install-recommends maven python3-venv ;;
             placement) apt-get install --yes --no-install-recommends python3-venv ;;
             kubernetes)
               apt-get install --yes --no-install-recommends bubblewrap
               conda_forge etcd kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4.2
+              ;;
+            runtimes)
+              apt-get install --yes --no-install-recommends qemu-system-x86 qemu-utils mmdebstrap e2fsprogs openssh-client
+              conda_forge docker-compose coredns etcd kubernetes-{server,node,client}=1.34 kubernetes-helm=4.2
               ;;
             fuzz)
               rustup toolchain install nightly --profile minimal
@@ -91,6 +95,7 @@ jobs:
             target/compat/operaton/*.log
             target/compat/operaton/failures
             target/nightly/*.log
+            target/runtimes/scenario-*/*.log
             target/testbench/runs
             target/tmp/**/*.log
           if-no-files-found: ignore

@@ -8,7 +8,7 @@ from typing import TypeVar
 T = TypeVar("T")
 
 # Limit of one command or wait, sized for emulation on a busy machine.
-TIMEOUT_SECONDS = 600
+TIMEOUT_SECONDS = 1200
 POLL_SECONDS = 2
 
 PASSED = "ok     "

@@ -34,7 +34,7 @@ pub(crate) struct Options {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum Format {
+pub(crate) enum Format {
     Archive,
     Deb,
     Image,
@@ -94,6 +94,12 @@ pub(crate) fn run(options: &Options) -> Outcome {
 /// Makes a release build and only its archive.
 pub(crate) fn archive() -> Result<PathBuf, String> {
     Ok(make(&build()?, &[Format::Archive], &Options::default())?.remove(0))
+}
+
+/// Replaces `target/dist` with some packages of a binary, and returns that folder.
+pub(crate) fn package(binary: &Path, only: &[Format]) -> Result<PathBuf, String> {
+    make(binary, &formats(only)?, &Options::default())?;
+    folder()
 }
 
 /// The folder of the packages.

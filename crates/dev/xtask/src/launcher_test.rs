@@ -4,9 +4,11 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use crate::compat::toolchains;
+use crate::dist::{self, Format};
 use crate::package::files;
+use crate::profile::Profile;
 use crate::shell::{self, Outcome};
-use crate::{dist, workspace};
+use crate::workspace;
 
 /// Arguments of `cargo xtask launcher-test`.
 #[derive(clap::Args)]
@@ -17,9 +19,15 @@ pub(crate) struct Options {
     /// The folder of the packages, instead of target/dist
     #[arg(long, value_name = "FOLDER")]
     packages: Option<PathBuf>,
+    /// First replace target/dist with packages of an optimised build without LTO
+    #[arg(long, conflicts_with = "packages")]
+    build: bool,
 }
 
 pub(crate) fn run(options: &Options) -> Outcome {
+    if options.build {
+        dist::package(&Profile::Quick.build()?, &[Format::Wheel, Format::Npm, Format::Maven])?;
+    }
     let packages = options.packages.clone().map_or_else(dist::folder, Ok)?;
     if !packages.join("SHA256SUMS").exists() {
         return Err(format!(

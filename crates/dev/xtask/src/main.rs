@@ -7,6 +7,7 @@
     reason = "talks to a person: reads the wall clock, the environment and waits for other processes"
 )]
 
+mod aarch64_test;
 mod backup_test;
 mod bench;
 mod broken;
@@ -34,6 +35,7 @@ mod package_test;
 mod portable;
 mod profile;
 mod revision;
+mod runtime_test;
 mod search_test;
 mod section;
 mod shell;
@@ -134,6 +136,10 @@ enum Task {
     PackageTest(package_test::Options),
     /// Install the wheel, the npm package and the jar of target/dist into empty projects, and test them
     LauncherTest(launcher_test::Options),
+    /// Run the packages under systemd, Docker and a kubelet, in a virtual machine; needs root
+    RuntimeTest(runtime_test::Options),
+    /// Cross-compile for aarch64, run the quick tests under qemu-user, and open a data folder of this machine there
+    Aarch64Test(aarch64_test::Options),
     /// Install from the archive and by cargo install --git, and follow the README with each
     InstallTest,
     /// Kill a server under load repeatedly, and check that no acknowledged command is lost
@@ -210,6 +216,8 @@ fn main() -> ExitCode {
         Task::Dist(options) => dist::run(&options),
         Task::PackageTest(options) => package_test::run(&options),
         Task::LauncherTest(options) => launcher_test::run(&options),
+        Task::RuntimeTest(options) => runtime_test::run(&options),
+        Task::Aarch64Test(options) => aarch64_test::run(&options),
         Task::InstallTest => install::run(),
         Task::CrashTest { rounds, seed, debug } => crash::run(rounds, seed, debug),
         Task::ClusterTest(options) => cluster_test::test(&options),

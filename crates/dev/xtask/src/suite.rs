@@ -11,7 +11,7 @@ mod tally;
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -40,9 +40,7 @@ impl Report {
 /// Runs all tests, or with `quick` all but the slow ones.
 pub(crate) fn run(quick: bool) -> Outcome {
     let started = Instant::now();
-    let target = workspace::target()?;
-    let logs = target.join("test-logs");
-    std::fs::create_dir_all(&logs).map_err(shell::cannot("create", &logs))?;
+    let logs = log_folder()?;
 
     let mut server = None;
     let mut reports = vec![Report::of("build of skep", |_| {
@@ -81,6 +79,21 @@ pub(crate) fn run(quick: bool) -> Outcome {
 /// Runs `cargo test --workspace` with these arguments, and prints the sum.
 pub(crate) fn run_selected(arguments: &[String]) -> Outcome {
     conclude(&[Report::of("cargo test", |tally| cargo_test(arguments, tally))])
+}
+
+/// Builds with a `cargo test` command, and runs the quick tests of the crates in `folders` under an emulator.
+pub(crate) fn run_emulated(build: Command, emulator: &[&str], folders: &[&Path]) -> Outcome {
+    let (binaries, logs) = (binaries::build_with(build)?, log_folder()?);
+    let binaries = binaries.iter().filter(|it| it.is_in(folders));
+    conclude(&Vec::from_iter(
+        binaries.map(|it| run_logged(&it.label(), it.emulated(emulator), &logs)),
+    ))
+}
+
+fn log_folder() -> Result<PathBuf, String> {
+    let logs = workspace::target()?.join("test-logs");
+    std::fs::create_dir_all(&logs).map_err(shell::cannot("create", &logs))?;
+    Ok(logs)
 }
 
 fn conclude(reports: &[Report]) -> Outcome {

@@ -6,6 +6,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod answers;
+mod architectures;
 mod backup;
 mod chaos_day;
 mod cluster;

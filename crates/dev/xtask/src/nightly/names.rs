@@ -10,6 +10,7 @@ use crate::workspace;
 const MUTATIONS: &str = "crates/dev/sim/src/mutation.rs";
 const CLUSTER: &str = "crates/dev/system-tests/tests/system/cluster/scenario.rs";
 const KUBERNETES: &str = "crates/dev/system-tests/tests/system/kube/scenario/mod.rs";
+const RUNTIMES: &str = "tests/runtimes/main.py";
 const EXPERIMENTS: &str = "experiments/manifest.yml";
 
 /// The attribute of a test that only the step `long` runs.
@@ -27,6 +28,13 @@ pub(super) fn cluster_scenarios(root: &Path) -> Names {
 
 pub(super) fn kubernetes_scenarios(root: &Path) -> Names {
     filters(root, KUBERNETES, |source| entries(source, "const SCENARIOS:", "("))
+}
+
+pub(super) fn runtime_scenarios(root: &Path) -> Names {
+    filters(root, RUNTIMES, |source| {
+        let list = source.lines().find_map(|line| line.strip_prefix("SCENARIOS = "))?;
+        serde_json::from_str(list).ok()
+    })
 }
 
 /// The paths of the experiments of the plan Production-S.
@@ -131,6 +139,7 @@ mod tests {
         assert!(has(cluster_scenarios(&root), "scaling"));
         assert!(!has(cluster_scenarios(&root), "scaling-kills"));
         assert!(has(kubernetes_scenarios(&root), "restore"));
+        assert!(has(runtime_scenarios(&root), "kubelet"));
         assert!(has(experiments(&root), "production-s/disaster/restore"));
         assert!(!has(experiments(&root), "production-l/deployment-distribution"));
     }

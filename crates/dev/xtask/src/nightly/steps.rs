@@ -55,6 +55,8 @@ pub(super) enum Step {
     FeelOracle,
     Placement,
     Kubernetes,
+    Runtimes,
+    Launchers,
     Fuzz,
 }
 
@@ -128,6 +130,8 @@ impl Step {
             Self::FeelOracle => seeded("feel-oracle"),
             Self::Placement => fixed([xtask("placement-test")]),
             Self::Kubernetes => only("kube-test", names::kubernetes_scenarios(root)?),
+            Self::Runtimes => only("runtime-test", names::runtime_scenarios(root)?),
+            Self::Launchers => fixed([xtask("launcher-test --build")]),
             Self::Fuzz => only("fuzz", names::fuzz_targets(root)?),
         })
     }
@@ -165,6 +169,19 @@ impl Step {
             Self::Kubernetes => {
                 &[Server, SystemTest("kube"), Path("deploy/helm"), Path("docs/chaos/kubernetes.md")]
             }
+            Self::Runtimes => &[
+                Server,
+                Path("tests/runtimes"),
+                Path("deploy"),
+                Path("docs/operating/installing.md"),
+            ],
+            Self::Launchers => &[
+                Server,
+                Path("tests/launchers"),
+                Path("packages"),
+                Path("examples/testing"),
+                Path("docs/testing.md"),
+            ],
             Self::Fuzz => &[Crate("skep-fuzz"), Path("fuzz/examples")],
         }
     }
@@ -209,6 +226,17 @@ impl Step {
                 ],
                 probes: &[(&["unshare", "--net", "true"], "needs network namespaces")],
             },
+            Self::Runtimes => Needs {
+                programs: &[
+                    "qemu-system-x86_64",
+                    "mmdebstrap",
+                    "docker-compose",
+                    "kubelet",
+                    "helm",
+                ],
+                probes: &[(&["unshare", "--net", "true"], "needs network namespaces")],
+            },
+            Self::Launchers => programs(&["python3", "node", "npm", "java", "mvn"]),
             Self::Fuzz => Needs {
                 programs: &["rustup", "cargo-fuzz"],
                 probes: &[(
@@ -424,7 +452,8 @@ mod tests {
             ("crates/dev/system-tests/tests/system/cluster/load.rs", &[Verify, Cluster, Upgrade]),
             ("tests/compat/feel-scala/known-differences.txt", &[Verify, FeelOracle]),
             ("tests/compat/placement/main.py", &[Verify, Placement]),
-            ("deploy/helm/skep/values.yaml", &[Verify, Kubernetes]),
+            ("deploy/helm/skep/values.yaml", &[Verify, Kubernetes, Runtimes]),
+            ("packages/python/new.py", &[Verify, Launchers]),
             ("fuzz/fuzz_targets/new.rs", &[Verify, Fuzz]),
         ] {
             assert_eq!(covering(path), steps, "{path}");

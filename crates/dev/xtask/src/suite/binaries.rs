@@ -33,8 +33,22 @@ impl Binary {
         folder.is_ok_and(|folder| CPU_BOUND.iter().any(|it| folder.starts_with(it)))
     }
 
+    pub(super) fn is_in(&self, folders: &[&Path]) -> bool {
+        folders.contains(&self.folder.as_path())
+    }
+
     pub(super) fn command(&self, quick: bool) -> Command {
-        let mut command = Command::new(&self.executable);
+        self.configure(Command::new(&self.executable), quick)
+    }
+
+    /// Its quick tests under an emulator, given as a program and its arguments.
+    pub(super) fn emulated(&self, emulator: &[&str]) -> Command {
+        let mut command = Command::new(emulator[0]);
+        command.args(&emulator[1..]).arg(&self.executable);
+        self.configure(command, true)
+    }
+
+    fn configure(&self, mut command: Command, quick: bool) -> Command {
         // The system tests run Cargo.
         shell::set_build_environment(&mut command);
         command.current_dir(&self.folder).env("CARGO_MANIFEST_DIR", &self.folder);
@@ -48,9 +62,14 @@ impl Binary {
 /// Builds all test binaries, at a low priority.
 pub(super) fn build() -> Result<Vec<Binary>, String> {
     let mut command = shell::cargo(&workspace::root());
+    command.args(["test", "--workspace"]);
+    build_with(command)
+}
+
+/// Builds the test binaries that a `cargo test` command selects.
+pub(super) fn build_with(mut command: Command) -> Result<Vec<Binary>, String> {
     // Without `--tests`, Cargo would also link every example.
-    command.args(["test", "--workspace", "--tests", "--no-run"]);
-    command.arg("--message-format=json-render-diagnostics");
+    command.args(["--tests", "--no-run", "--message-format=json-render-diagnostics"]);
     let messages = shell::output(&mut shell::at_low_priority(&command))?;
     let mut binaries: Vec<Binary> = messages.lines().filter_map(parse).collect();
     if binaries.is_empty() {
