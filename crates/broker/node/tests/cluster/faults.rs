@@ -376,16 +376,19 @@ async fn a_stream_is_known_although_the_words_of_its_beginning_and_end_were_lost
 async fn a_gateway_tolerates_as_much_silence_as_the_broker_does() {
     /// Three times the silence that the default timeouts allow.
     const HEARTBEATS: u64 = 30;
-    let peers = free_addresses(1);
-    let machine = with_faults(Environment::system(), Some(0), false, Box::new(|_| unreachable!()));
-    let points = machine.faults.clone().unwrap();
-    let mut config = config(0, &peers, 1);
-    config.timeouts.election = TIMEOUT;
-    let broker = RunningNode::start(config, machine).await.unwrap();
+    let (peers, mut brokers) = (free_addresses(2), Vec::new());
+    for id in 0..2 {
+        let machine =
+            with_faults(Environment::system(), Some(id), false, Box::new(|_| unreachable!()));
+        let (points, mut config) = (machine.faults.clone().unwrap(), config(id, &peers, 1));
+        config.timeouts.election = TIMEOUT;
+        brokers.push((RunningNode::start(config, machine).await.unwrap(), points));
+    }
     let gateway = start_gateway(&peers[&0]).await;
-    let is_linked = |topology: &Topology| !topology.brokers.is_empty();
+    let is_linked = |topology: &Topology| topology.brokers.iter().any(|it| it.node_id == 0);
     until(&gateway, is_linked).await;
 
+    let (broker, points) = &brokers[0];
     points.arm(messages(FaultKind::Drop, "broker-0", "gateway"), &broker.fault_targets()).unwrap();
     let dropped = async || {
         assert!(is_linked(&gateway.topology()));
@@ -393,5 +396,7 @@ async fn a_gateway_tolerates_as_much_silence_as_the_broker_does() {
     };
     eventually(dropped, |hits| *hits >= HEARTBEATS).await;
     gateway.shutdown().await;
-    broker.shutdown().await;
+    for (broker, _) in &brokers {
+        broker.shutdown().await;
+    }
 }
