@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::Value;
 use ureq::http::{Request, Response};
 
@@ -9,7 +10,7 @@ use ureq::http::{Request, Response};
 pub struct Http {
     agent: ureq::Agent,
     port: u16,
-    token: Option<String>,
+    authorization: Option<String>,
 }
 
 impl Http {
@@ -19,12 +20,18 @@ impl Http {
             .proxy(None)
             .http_status_as_error(false)
             .timeout_global(Some(timeout));
-        Self { agent: config.build().into(), port, token: None }
+        Self { agent: config.build().into(), port, authorization: None }
     }
 
     /// Sends this bearer token with each request.
     pub fn with_token(self, token: String) -> Self {
-        Self { token: Some(token), ..self }
+        Self { authorization: Some(format!("Bearer {token}")), ..self }
+    }
+
+    /// Sends these basic credentials with each request.
+    pub fn with_password(self, user: &str, password: &str) -> Self {
+        let encoded = BASE64_STANDARD.encode(format!("{user}:{password}"));
+        Self { authorization: Some(format!("Basic {encoded}")), ..self }
     }
 
     /// Whether a GET of this path has the status 200.
@@ -76,7 +83,7 @@ impl Http {
     }
 
     /// The body of a successful POST of parts, given as the parameters of their disposition and their texts.
-    fn post_parts(
+    pub fn post_parts(
         &self,
         path: &str,
         parts: impl Iterator<Item = (String, String)>,
@@ -85,8 +92,11 @@ impl Http {
             format!("--=\r\nContent-Disposition: form-data; {parameters}\r\n\r\n{text}\r\n")
         };
         let body = parts.map(part).collect::<String>() + "--=--\r\n";
-        let request =
+        let mut request =
             self.agent.post(self.url(path)).content_type("multipart/form-data; boundary=\"=\"");
+        if let Some(authorization) = &self.authorization {
+            request = request.header("Authorization", authorization);
+        }
         let (head, mut body) = request.send(body).map_err(|error| error.to_string())?.into_parts();
         let body = body.read_to_string().map_err(|error| error.to_string())?;
         if head.status.is_success() { Ok(body) } else { Err(body) }
@@ -123,8 +133,8 @@ impl Http {
 
     fn send(&self, method: &str, path: &str, body: &str) -> Result<Response<String>, ureq::Error> {
         let mut request = Request::builder().method(method).uri(self.url(path));
-        if let Some(token) = &self.token {
-            request = request.header("Authorization", format!("Bearer {token}"));
+        if let Some(authorization) = &self.authorization {
+            request = request.header("Authorization", authorization);
         }
         let request = request.header("Content-Type", "application/json").body(body)?;
         let (head, mut body) = self.agent.run(request)?.into_parts();

@@ -51,13 +51,14 @@ impl Documents {
         }
     }
 
-    /// The documents whose metadata names an instance that `is_wanted`. It reads the header of every document.
+    /// The documents whose metadata names an instance of one of their tenants. `tenant_of` gives the tenant of
+    /// the wanted instances. It reads the header of every document.
     ///
     /// # Errors
-    /// When the store or `is_wanted` fails, a header is damaged, or `is_cancelled`.
+    /// When the store or `tenant_of` fails, a header is damaged, or `is_cancelled`.
     pub fn of_instances(
         &self,
-        mut is_wanted: impl FnMut(i64) -> io::Result<bool>,
+        mut tenant_of: impl FnMut(i64) -> io::Result<Option<String>>,
         is_cancelled: impl Fn() -> bool,
     ) -> io::Result<Vec<Header>> {
         let mut found = Vec::new();
@@ -67,7 +68,7 @@ impl Documents {
             }
             if let Some(stored) = self.read(name)?
                 && let Some(key) = stored.header.metadata.process_instance_key
-                && is_wanted(key)?
+                && tenant_of(key)?.is_some_and(|it| stored.header.has_tenant(&it))
             {
                 found.push(stored.header);
             }

@@ -30,6 +30,12 @@ impl Header {
         self.tenants.is_empty() || tenants.is_none_or(|it| !it.is_disjoint(&self.tenants))
     }
 
+    /// Whether this tenant owns it, or nobody does.
+    #[must_use]
+    pub fn has_tenant(&self, tenant: &str) -> bool {
+        self.tenants.is_empty() || self.tenants.contains(tenant)
+    }
+
     /// The name of its object.
     pub(crate) fn name(&self) -> String {
         if !self.is_overflow {

@@ -61,8 +61,9 @@ pub use files::{VIEW_FOLDER, database_name, snapshot::Snapshot};
 pub use partition::report::{Phase, Progress, Report};
 pub use recovery::restored::{HistoryReplay, RestoredHistory, adopt_restored, stopped_snapshot};
 pub use request::{
-    Changed, Copied, Copying, DocumentQuery, DocumentReference, FileQuery, Found, Placed, Problem,
-    ProblemKind, Restricted, SearchQuery, StatisticQuery, ViewQuery, ViewRequest, ViewResponse,
+    Changed, Copied, Copying, DocumentOwner, DocumentQuery, DocumentReference, FileQuery, Found,
+    Placed, Problem, ProblemKind, Restricted, SearchQuery, StatisticQuery, ViewQuery, ViewRequest,
+    ViewResponse,
 };
 pub use retention::{History, clock::RetentionTime};
 pub use schema::coverage::{Coverage, Gap, Inventory};

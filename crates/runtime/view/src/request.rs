@@ -190,7 +190,7 @@ skep_protocol::messages! {
     pub struct DocumentQuery {
         /// The ids of the documents. The references to them are returned.
         pub ids: Vec<String> = 1,
-        /// The instances that their metadata names. Those that exist are returned as keys.
+        /// The instances that their metadata names. Those that exist are returned.
         pub instances: Vec<u64> = 2,
     }
 
@@ -202,6 +202,14 @@ skep_protocol::messages! {
         pub hash: String = 2,
         /// The tenant of the instance.
         pub tenant: String = 3,
+    }
+
+    /// An instance that the metadata of a document names.
+    pub struct DocumentOwner {
+        /// Its key.
+        pub key: u64 = 1,
+        /// Its tenant.
+        pub tenant: String = 2,
     }
 
     /// The response to a [`ViewRequest`].
@@ -240,6 +248,8 @@ skep_protocol::messages! {
         pub references: Vec<DocumentReference> = 25,
         /// For documents: a checksum of the instances that refer to them, including deleted ones that await erasure.
         pub holders: u32 = 26,
+        /// For documents: those of the named instances that exist.
+        pub owners: Vec<DocumentOwner> = 27,
     }
 
     /// The changes after a position.

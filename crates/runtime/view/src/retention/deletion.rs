@@ -57,6 +57,7 @@ pub(crate) fn doom(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Re
     let mut pending = vec![instance];
     while let Some(instance) = pending.pop() {
         documents::backfill_instance(transaction, instance)?;
+        erasure::note_tenants(transaction, (instance, instance))?;
         note.execute([instance])?;
         forget.execute([instance])?;
         for child in called.query_map([instance], |row| row.get(0))? {

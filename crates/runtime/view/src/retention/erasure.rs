@@ -54,6 +54,14 @@ pub(crate) fn set_erases_documents(connection: &Connection, is_on: bool) -> rusq
     connection.execute(sql, [is_on]).map(drop)
 }
 
+/// Keeps the tenants of the instances in a range of keys, which are about to be deleted.
+pub(super) fn note_tenants(connection: &Connection, instances: (Key, Key)) -> rusqlite::Result<()> {
+    let sql = "INSERT OR IGNORE INTO document_reference SELECT p.key, '', '', t.tenant_id
+        FROM erasure CROSS JOIN process_instance p CROSS JOIN definition_tenant t ON t.definition_key = p.definition
+        WHERE erases_documents AND p.key BETWEEN ? AND ?";
+    connection.prepare_cached(sql)?.execute(instances).map(drop)
+}
+
 /// Records that the doomed instances in a range of keys have no rows left.
 pub(super) fn note_sweep(connection: &Connection, instances: (Key, Key)) -> rusqlite::Result<()> {
     let mut count = connection
@@ -71,15 +79,18 @@ pub(super) fn note_sweep(connection: &Connection, instances: (Key, Key)) -> rusq
     connection.prepare_cached(sql)?.execute(instances).map(drop)
 }
 
-/// Whether an instance was deleted by one of the first `sweeps`; without a key, whether any was.
-pub(crate) fn is_deleted(
+/// The tenant of an instance, if one of the first `sweeps` has deleted it.
+pub(crate) fn deleted_tenant(
     connection: &Connection,
-    key: Option<Key>,
+    key: Key,
     sweeps: u64,
-) -> rusqlite::Result<bool> {
-    let sql = "SELECT 1 FROM deleted_instance WHERE key BETWEEN ? AND ? AND sweep <= ?";
-    let (first, last) = key.map_or((0, i64::MAX), |it| (it.cast_signed(), it.cast_signed()));
-    connection.prepare_cached(sql)?.exists((first, last, sweeps))
+) -> rusqlite::Result<Option<String>> {
+    let sql = "SELECT coalesce((SELECT tenant FROM document_reference WHERE instance = ?1 AND +id = ''), '<default>')
+        FROM deleted_instance WHERE key = ?1 AND sweep <= ?2";
+    connection
+        .prepare_cached(sql)?
+        .query_row((key.cast_signed(), sweeps), |row| row.get(0))
+        .optional()
 }
 
 /// The first `count` instances that one of the first `sweeps` has deleted.
@@ -98,8 +109,9 @@ pub(crate) fn references(
     connection: &Connection,
     instances: &[Key],
 ) -> rusqlite::Result<Vec<DocumentReference>> {
-    let mut select = connection
-        .prepare_cached("SELECT id, hash, tenant FROM document_reference WHERE instance = ?")?;
+    let mut select = connection.prepare_cached(
+        "SELECT id, hash, tenant FROM document_reference WHERE instance = ? AND +id != ''",
+    )?;
     let mut references = Vec::new();
     for instance in instances {
         for row in select.query_map([instance], |row| row.try_into())? {

@@ -9,8 +9,10 @@ use crate::schema::coverage::{Coverage, Gap};
 /// Deletes all history, and the record of gaps in it.
 pub(crate) fn clear(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
     documents::finish_backfill(transaction)?;
+    let all = (0, i64::MAX.cast_unsigned());
+    erasure::note_tenants(transaction, all)?;
     transaction.execute("INSERT OR IGNORE INTO doomed SELECT key FROM process_instance", [])?;
-    erasure::note_sweep(transaction, (0, i64::MAX.cast_unsigned()))?;
+    erasure::note_sweep(transaction, all)?;
     // No key is above it, so the triggers of the rollups have nothing to subtract.
     transaction.execute("UPDATE place SET rolled_up_from = ?", [i64::MAX])?;
     // Tables with delete triggers go last, when their triggers have nothing left to update.

@@ -10,6 +10,7 @@ CREATE TABLE erasure (
 );
 
 -- The documents that the variables of an instance refer to, or once did. `hash` is empty if the reference has none.
+-- An empty `id` stands for the documents whose metadata names a deleted instance; the default tenant needs no such row.
 CREATE TABLE document_reference (
     instance INTEGER, id TEXT, hash TEXT, tenant TEXT NOT NULL, PRIMARY KEY (instance, id, hash)
 ) WITHOUT ROWID;

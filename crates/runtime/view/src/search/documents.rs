@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use rusqlite::Connection;
+use rusqlite::{Connection, OptionalExtension};
 use skep_protocol::Key;
 
+use crate::entity::sql::tenant_of;
 use crate::error::ViewError;
-use crate::request::{DocumentQuery, DocumentReference, ViewResponse};
+use crate::request::{DocumentOwner, DocumentQuery, DocumentReference, ViewResponse};
 
 /// A database that has read no record has schema 5, and no variables.
 const IS_INDEXED: &str =
@@ -15,6 +16,9 @@ const IS_INDEXED: &str =
 const REFERENCES: &str =
     "SELECT instance, EXISTS (SELECT 1 FROM process_instance WHERE key = instance), hash, tenant
     FROM document_reference WHERE id = ?";
+
+const TENANT: &str =
+    concat!("SELECT ", tenant_of!("p.definition"), " FROM process_instance p WHERE key = ?");
 
 pub(crate) fn run(
     connection: &Connection,
@@ -35,11 +39,10 @@ pub(crate) fn run(
         let reference = |(hash, tenant)| DocumentReference { id: id.clone(), hash, tenant };
         response.references.extend(distinct.into_iter().map(reference));
     }
-    let mut instance = connection.prepare_cached("SELECT 1 FROM process_instance WHERE key = ?")?;
-    for key in &query.instances {
-        if instance.exists([key])? {
-            response.keys.push(*key);
-        }
+    let mut instance = connection.prepare_cached(TENANT)?;
+    for &key in &query.instances {
+        let tenant = instance.query_row([key], |row| row.get(0)).optional()?;
+        response.owners.extend(tenant.map(|tenant| DocumentOwner { key, tenant }));
     }
     Ok(response)
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rusqlite::Transaction;
-use skep_protocol::{Key, PartitionId};
+use skep_protocol::{Key, NO_KEY, PartitionId};
 
 use super::View;
 use crate::blocking;
@@ -50,7 +50,7 @@ impl View {
         let mut deleted = DeletedInstances { partition: self.partition(number)?, sweeps: 0 };
         let sweeps = deleted.transact(|it, _| {
             let sweeps = ErasureState::load(it)?.map_or(0, |it| it.sweeps);
-            Ok(erasure::is_deleted(it, None, sweeps)?.then_some(sweeps))
+            Ok(erasure::deleted(it, sweeps, NO_KEY, 1)?.first().map(|_| sweeps))
         });
         let Some(sweeps) = sweeps.await? else { return Ok(None) };
         deleted.sweeps = sweeps;
@@ -74,12 +74,12 @@ impl DeletedInstances {
         blocking::run(move || partition.database.transact(|it| work(it, sweeps))).await
     }
 
-    /// Whether this is one of them. It blocks the thread.
+    /// The tenant of an instance, if it is one of them. It blocks the thread.
     ///
     /// # Errors
     /// When the database cannot be read.
-    pub fn contains(&self, key: Key) -> Result<bool, ViewError> {
-        self.partition.database.transact(|it| erasure::is_deleted(it, Some(key), self.sweeps))
+    pub fn tenant(&self, key: Key) -> Result<Option<String>, ViewError> {
+        self.partition.database.transact(|it| erasure::deleted_tenant(it, key, self.sweeps))
     }
 
     /// The first few of them after a key, with the references that they had.

@@ -1,9 +1,9 @@
 //! Erases the documents of deleted instances.
 //!
-//! A document belongs to the instance that its metadata names, and to every instance whose variables refer to it. It is
-//! deleted with the last of them, unless a cluster variable refers to it, and not while a buffered message does. Only a
-//! deletion that a view has seen counts: an instance that is merely not found may be about to be imported. Every replica
-//! does this, so none depends on another.
+//! Within its tenants, a document belongs to the instance that its metadata names, and to every instance whose variables
+//! refer to it. It is deleted with the last of them, unless a cluster variable refers to it, and not while a buffered
+//! message does. Only a deletion that a view has seen counts: an instance that is merely not found may be about to be
+//! imported. Every replica does this, so none depends on another.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -109,12 +109,12 @@ async fn named_in_metadata(
     store: &Documents,
     deleted: Vec<(PartitionId, DeletedInstances)>,
 ) -> Result<Vec<Header>, Obstacle> {
-    let is_deleted = move |key: i64| {
+    let tenant_of = move |key: i64| {
         let key = key.cast_unsigned();
         let instances = deleted.iter().find(|(id, _)| *id == partition_of(key));
-        instances.map_or(Ok(false), |(_, it)| it.contains(key).map_err(io::Error::other))
+        instances.map_or(Ok(None), |(_, it)| it.tenant(key).map_err(io::Error::other))
     };
-    call(store, |store, wanted| Ok(store.of_instances(is_deleted, || wanted.strong_count() == 0)?))
+    call(store, |store, wanted| Ok(store.of_instances(tenant_of, || wanted.strong_count() == 0)?))
         .await
 }
 

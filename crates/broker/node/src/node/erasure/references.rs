@@ -7,7 +7,7 @@ use skep_engine::read::{
     BufferedMessageField, ClusterVariableField, Condition, Search, StateQuery, StateResult, Test,
 };
 use skep_protocol::{Key, PartitionId};
-use skep_view::{DocumentQuery, ViewQuery, ViewRequest};
+use skep_view::{DocumentOwner, DocumentQuery, ViewQuery, ViewRequest};
 
 use super::{Obstacle, text};
 use crate::limits::{DOCUMENT_QUERY_TIMEOUT, DOCUMENT_SCANS_MAX, DOCUMENTS_ERASED_AT_ONCE};
@@ -132,9 +132,11 @@ async fn retain_unreferenced(
         let is_referenced = found.references.iter().any(|it| {
             it.id == header.id
                 && (it.hash.is_empty() || it.hash == header.content_hash)
-                && (header.tenants.is_empty() || header.tenants.contains(&it.tenant))
+                && header.has_tenant(&it.tenant)
         });
-        !is_referenced && instance(header).is_none_or(|it| !found.keys.contains(&it))
+        let is_owner =
+            |it: &DocumentOwner| Some(it.key) == instance(header) && header.has_tenant(&it.tenant);
+        !is_referenced && !found.owners.iter().any(is_owner)
     });
     Ok(found.holders)
 }

@@ -154,3 +154,44 @@ fn an_expired_instance_is_erased_and_a_copy_of_it_is_reported() {
     brokers.await_erasure();
     assert_eq!(brokers.files_with(DELETED), [""; 0]);
 }
+
+#[test]
+fn an_instance_of_another_tenant_neither_takes_nor_keeps_a_document() {
+    let _exclusive = skep_system_tests::exclusive();
+    let brokers = Brokers::start(1, "--auth basic --multi-tenancy --open-metrics");
+    let password = || std::fs::read_to_string(brokers.data().join("0/admin-password")).ok();
+    let rest = brokers.rest().with_password("admin", until("a password", password).trim());
+    let post_parts = |path: &str, parts: [(&str, String); 2]| -> Value {
+        let parts = parts.into_iter().map(|(name, text)| (name.to_owned(), text));
+        serde_json::from_str(&rest.post_parts(path, parts).unwrap()).unwrap()
+    };
+    for tenant in ["red", "blue"] {
+        send(&rest, "/v2/tenants", &json!({"tenantId": tenant, "name": tenant}));
+        rest.put(&format!("/v2/tenants/{tenant}/users/admin")).unwrap();
+    }
+    let model = (r#"name="resources"; filename="a.bpmn""#, include_str!("request.bpmn").to_owned());
+    for tenant in ["red", "blue"] {
+        post_parts("/v2/deployments", [(r#"name="tenantId""#, tenant.to_owned()), model.clone()]);
+    }
+    let create = |tenant: &str, variables: Value| {
+        let creation =
+            json!({"processDefinitionId": "request", "tenantId": tenant, "variables": variables});
+        rest.post("/v2/process-instances", &creation).unwrap()["processInstanceKey"].clone()
+    };
+    let upload = |tenant: &str, key: &Value| {
+        let metadata = (r#"name="metadata""#, json!({ "processInstanceKey": key }).to_string());
+        post_parts(
+            &format!("/v2/documents?tenantId={tenant}"),
+            [metadata, (r#"name="file""#, "text".to_owned())],
+        )
+    };
+    let (deleted, running) = (create("red", json!({})), create("red", json!({})));
+    let documents = [upload("red", &deleted), upload("blue", &deleted), upload("blue", &running)];
+    for key in [deleted, create("blue", json!({"file": documents[2]}))] {
+        let path = format!("/v2/process-instances/{}", key.as_str().unwrap());
+        send(&rest, &format!("{path}/cancellation"), &json!({}));
+        until("it is deleted", || rest.succeed("POST", &format!("{path}/deletion"), "{}").ok());
+    }
+    brokers.await_erasure();
+    assert_eq!(documents.map(|it| exists(&rest, &it)), [false, true, false]);
+}

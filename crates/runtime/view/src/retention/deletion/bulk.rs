@@ -11,6 +11,7 @@ use super::counts::Deleted;
 use super::variables;
 use crate::aggregate::delta::Fact;
 use crate::limits::{BULK_INSTANCES_MIN, INSTANCES_SWEPT_AT_ONCE};
+use crate::retention::erasure;
 
 /// Whether this module does the work of all triggers that it turns off. Those check the progress of backfills, and a later
 /// release may have added some.
@@ -52,7 +53,8 @@ pub(crate) fn doom(transaction: &Transaction<'_>, mut instances: Vec<Key>) -> ru
                 last = Some(key);
             }
             drop(rows);
-            let range = (first, last.or_else(|| rest.next()));
+            let range = (first, last.or_else(|| rest.next()).unwrap_or(first));
+            erasure::note_tenants(transaction, range)?;
             note.execute(range)?;
             delete.execute(range)?;
         }

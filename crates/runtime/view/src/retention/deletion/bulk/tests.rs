@@ -144,3 +144,37 @@ fn the_rows_of_agents_go_with_their_instances() {
     let left = dump(&database);
     assert_eq!(tables.map(|table| left[table].len()), [1; 3]);
 }
+
+#[test]
+fn every_kind_of_deletion_keeps_the_tenants_for_the_erasure_of_documents() {
+    type Deletion = fn(&Transaction<'_>, Vec<Key>) -> rusqlite::Result<()>;
+    let deletions: [Deletion; 3] = [
+        doom,
+        |it, roots| roots.into_iter().try_for_each(|root| deletion::doom(it, root)),
+        |it, _| crate::retention::purge::clear(it),
+    ];
+    for delete in deletions {
+        let (database, roots) = history(0);
+        let checked = database.transact(|it| {
+            erasure::start(it)?;
+            erasure::set_erases_documents(it, true)?;
+            it.execute("INSERT INTO definition_tenant VALUES (2, 'red')", [])?;
+            let mut all = it.prepare(
+                "SELECT key, iif(definition = 2, 'red', '<default>') FROM process_instance",
+            )?;
+            let all = all.query_map([], |row| row.try_into())?;
+            let all = all.collect::<rusqlite::Result<BTreeMap<Key, String>>>()?;
+            assert!(all.values().any(|it| it == "red") && applies(it, roots.len())?);
+            delete(it, roots.clone())?;
+            while deletion::sweep(it, 1_000)? > 0 {}
+            for (key, tenant) in &all {
+                assert_eq!(erasure::deleted_tenant(it, *key, 1_000)?.as_ref(), Some(tenant));
+            }
+            let keys: Vec<Key> = all.into_keys().collect();
+            assert!(erasure::references(it, &keys)?.is_empty());
+            erasure::forget(it, &keys)
+        });
+        checked.unwrap();
+        assert!(dump(&database)["document_reference"].is_empty());
+    }
+}
