@@ -11,12 +11,10 @@ LOG_LINES_MAX=50
 serve() {
   binary=$1
   shift
-  # A killed server cannot remove its temporary files, such as a generated password.
-  temporary=$(mktemp -d "${TMPDIR:-/tmp}/skep-test.XXXXXX") || return
   # A background job gets /dev/null as its stdin.
   exec 3<&0
-  TMPDIR=$temporary "$binary" serve --in-memory --virtual-time \
-    --rest-port 0 --grpc-port 0 --management-port 0 --log-format json --log-level info "$@" 3<&- &
+  "$binary" serve --in-memory --virtual-time --rest-port 0 --grpc-port 0 --management-port 0 \
+    --log-format json --log-level info "$@" 3<&- &
   server=$!
   # The server has no data to save, and SIGKILL also ends one that hangs.
   { read -r _ <&3; kill -KILL "$server"; } >/dev/null 2>&1 &
@@ -24,7 +22,6 @@ serve() {
   wait "$server"
   status=$?
   { kill -KILL "$watchdog"; wait "$watchdog"; } 2>/dev/null
-  rm -rf "$temporary"
   echo "skep exited with status $status"
   case $status in
     126) echo "Check that $binary is executable, and not on a noexec mount." ;;

@@ -21,9 +21,9 @@ PARALLEL = [
 @pytest.mark.parametrize(
     ("project", "options", "summary"),
     [
-        pytest.param("python", [], "6 passed", id="python"),
-        pytest.param("python", ["-n", "2"], "6 passed", id="python-xdist"),
-        pytest.param("node", [], "pass 6", id="node"),
+        pytest.param("python", [], "7 passed", id="python"),
+        pytest.param("python", ["-n", "2"], "7 passed", id="python-xdist"),
+        pytest.param("node", [], "pass 7", id="node"),
         pytest.param("java", PARALLEL, "Tests run: 5,", id="java-parallel"),
         pytest.param("java", NEWEST, "Tests run: 5,", id="java-newest"),
         pytest.param("spring", [], "Tests run: 1,", id="java-spring"),

@@ -31,12 +31,6 @@ def test_wrong_types_are_rejected(skep):
         skep.advance_clock(5)
 
 
-def test_no_temporary_file_stays(tmp_path):
-    with Skep(["--auth", "basic"], {"TMPDIR": str(tmp_path)}):
-        assert list(tmp_path.iterdir())
-    assert not list(tmp_path.iterdir())
-
-
 def test_a_failed_reset_raises():
     with Skep(env={"SKEP_ALLOW_PURGE": "false"}) as skep, pytest.raises(SkepError, match="purge"):
         skep.reset()
