@@ -91,6 +91,7 @@ impl Troubled {
             logs.push(seen);
             views.push(view);
         }
+        until_ready(&brokers).await;
         until(&gateway, Topology::is_led).await;
         for broker in &brokers {
             until(broker, Topology::is_led).await;

@@ -48,6 +48,7 @@ impl Cluster {
             let broker = cluster.start_broker(id, false).await;
             cluster.brokers.push(broker);
         }
+        until_ready(cluster.brokers.iter().map(|it| &it.node)).await;
         until(&cluster.gateway, Topology::is_led).await;
         cluster
     }

@@ -33,6 +33,7 @@ impl Cluster {
         for (id, allows_purge) in (0..).zip(allowing) {
             cluster.start_broker(id, allows_purge).await;
         }
+        until_ready(cluster.brokers.values().map(|it| &it.0)).await;
         until(&cluster.gateway, |it| it.brokers.len() == 3 && it.is_led()).await;
         cluster
     }

@@ -15,7 +15,8 @@ async fn call(node: &RunningNode, call: RebalanceCall) -> Option<Balance> {
 
 async fn start(node: &RunningNode, dry_run: bool) -> Balance {
     let start = RebalanceCall::Start { dry_run, settings: RebalanceSettings::default() };
-    eventually(async || call(node, start).await, Option::is_some).await.unwrap()
+    let request = async || node.manage(ManageRequest::CoordinatedRebalance(start)).await;
+    serde_json::from_value(eventually(request, Result::is_ok).await.unwrap()).unwrap()
 }
 
 /// Runs a rebalance to its end, and returns how it ended for partition 1.

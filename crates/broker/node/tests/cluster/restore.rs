@@ -122,6 +122,7 @@ impl Recovering {
         for id in 0..3 {
             cluster.start_broker(id).await;
         }
+        until_ready(cluster.brokers.values()).await;
         let gateway = cluster.gateway.clone();
         until(&gateway, Topology::is_led).await;
         deploy_to(&gateway).await;

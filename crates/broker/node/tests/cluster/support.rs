@@ -106,7 +106,8 @@ impl TestCluster {
         for id in 0..3 {
             cluster.start_broker(id).await;
         }
-        until(&cluster.gateway, Topology::is_led).await;
+        until_ready(cluster.brokers.values()).await;
+        until(&cluster.gateway, |it| it.brokers.len() == 3 && it.is_led()).await;
         cluster
     }
 
@@ -190,6 +191,14 @@ pub(crate) async fn until(node: &RunningNode, expected: impl Fn(&Topology) -> bo
     };
     let seen = tokio::time::timeout(TIMEOUT, looking).await;
     seen.unwrap_or_else(|_| panic!("{:#?}", node.topology()));
+}
+
+/// Waits until any of these brokers may be stopped. Leaders do not show that: a replica that has missed the founding of its
+/// group, which may be the metadata group, votes only after it has heard from all others.
+pub(crate) async fn until_ready<'a>(brokers: impl IntoIterator<Item = &'a RunningNode>) {
+    for broker in brokers {
+        eventually(async || broker.not_ready_reasons(), Vec::is_empty).await;
+    }
 }
 
 /// Polls until a value is as expected, and returns it.

@@ -53,7 +53,7 @@ fn free_address() -> String {
 }
 
 impl Cluster {
-    /// Starts so many brokers, and waits until they coordinate and lead everything.
+    /// Starts so many brokers, and waits until any of them may be stopped.
     pub(crate) async fn start(brokers: u32, partitions: u32, replication_factor: u32) -> Self {
         let founders: BTreeMap<u32, String> = (0..brokers).map(|id| (id, free_address())).collect();
         let mut cluster = Self {
@@ -70,6 +70,7 @@ impl Cluster {
         for partition in 1..=partitions {
             cluster.wait_for_leader(partition).await;
         }
+        until("ready", async || cluster.brokers.values().all(|it| it.not_ready().is_empty())).await;
         cluster
     }
 
