@@ -1,6 +1,6 @@
 //! The table `document_reference`: which documents the variables of an instance refer to.
 
-use rusqlite::{Connection, OptionalExtension};
+use rusqlite::{Connection, OptionalExtension, Rows};
 use skep_protocol::Key;
 
 use super::references::{MARKER, references};
@@ -36,34 +36,37 @@ pub(crate) fn backfill(connection: &Connection) -> rusqlite::Result<bool> {
     Ok(next.is_some())
 }
 
-/// Whether the documents of deleted instances are erased, while some references are not known yet.
-fn awaits_backfill(connection: &Connection) -> rusqlite::Result<bool> {
-    let sql = "SELECT 1 FROM erasure WHERE erases_documents AND unscanned_from IS NOT NULL";
-    connection.prepare_cached(sql)?.exists([])
-}
-
-/// Adds the references of an instance that is deleted before the backfill has reached it.
-pub(crate) fn backfill_instance(connection: &Connection, instance: Key) -> rusqlite::Result<()> {
-    if !awaits_backfill(connection)? {
+/// Adds the references of the instances in a range of keys, unless the backfill is complete.
+pub(crate) fn backfill_instances(
+    connection: &Connection,
+    instances: (Key, Key),
+) -> rusqlite::Result<()> {
+    if !connection
+        .prepare_cached("SELECT 1 FROM erasure WHERE unscanned_from IS NOT NULL")?
+        .exists([])?
+    {
         return Ok(());
     }
-    // An earlier schema has no packed rows.
-    let mut values = connection.prepare_cached(
-        "SELECT value FROM variable_span s CROSS JOIN variable_row v ON v.key BETWEEN s.first AND s.first + s.more
-         WHERE s.owner = ?1 AND v.key - v.distance = ?1
-         UNION ALL SELECT value FROM old_variable WHERE instance = ?1 AND instance != 0",
+    let mut spans = connection.prepare_cached(
+        "SELECT p.key, s.first, s.first + s.more FROM process_instance p CROSS JOIN variable_span s ON s.owner = p.key
+         WHERE p.key BETWEEN ? AND ?",
     )?;
-    let mut rows = values.query([instance])?;
-    while let Some(row) = rows.next()? {
-        add(connection, instance, row.get_ref(0)?.as_str_or_null()?.unwrap_or_default())?;
+    // A join would materialise this compound view.
+    let mut new = connection.prepare_cached(
+        "SELECT instance, value FROM new_variable WHERE +instance = ? AND key BETWEEN ? AND ?",
+    )?;
+    for span in spans.query_map(instances, |row| <(Key, Key, Key)>::try_from(row))? {
+        add_rows(connection, new.query(span?)?)?;
     }
-    Ok(())
+    let mut old = connection.prepare_cached(
+        "SELECT instance, value FROM old_variable WHERE instance BETWEEN ? AND ? AND instance != 0",
+    )?;
+    add_rows(connection, old.query(instances)?)
 }
 
-/// The same for all instances, before a purge.
-pub(crate) fn finish_backfill(connection: &Connection) -> rusqlite::Result<()> {
-    while awaits_backfill(connection)? {
-        backfill(connection)?;
+fn add_rows(connection: &Connection, mut rows: Rows<'_>) -> rusqlite::Result<()> {
+    while let Some(row) = rows.next()? {
+        add(connection, row.get(0)?, row.get_ref(1)?.as_str_or_null()?.unwrap_or_default())?;
     }
     Ok(())
 }

@@ -36,20 +36,18 @@ fn scan(mut rest: &str, found: &mut Vec<(String, String)>, embedded: &mut Vec<St
     let (mut objects, mut depth) = (Vec::<Object>::new(), 0_usize);
     while let Some(at) = rest.find(['{', '}', '"']) {
         rest = &rest[at..];
-        let Some(text) = take_string(&mut rest) else {
-            if rest.starts_with('{') {
-                depth += 1;
-            } else if rest.starts_with('}') {
-                let closed = objects.pop_if(|it| it.depth == depth).filter(|it| it.has_marker);
-                found.extend(closed.and_then(|it| Some((it.id?, it.hash))));
-                depth = depth.saturating_sub(1);
-            } else {
-                // No JSON.
-                return;
-            }
-            rest = &rest[1..];
+        if let Some(after) = rest.strip_prefix('{') {
+            (rest, depth) = (after, depth + 1);
             continue;
-        };
+        }
+        if let Some(after) = rest.strip_prefix('}') {
+            let closed = objects.pop_if(|it| it.depth == depth).filter(|it| it.has_marker);
+            found.extend(closed.and_then(|it| Some((it.id?, it.hash))));
+            (rest, depth) = (after, depth.saturating_sub(1));
+            continue;
+        }
+        // Otherwise it is no JSON.
+        let Some(text) = take_string(&mut rest) else { return };
         match (text.as_str(), rest.trim_start().strip_prefix(':')) {
             (name @ (MARKER | "documentId" | "contentHash"), Some(value)) => {
                 let mut object = objects.pop_if(|it| it.depth == depth).unwrap_or_default();

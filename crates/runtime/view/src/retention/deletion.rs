@@ -13,7 +13,6 @@ use rusqlite::Transaction;
 use skep_protocol::Key;
 
 use super::erasure;
-use crate::aggregate::documents;
 use crate::entity::state::DefinitionState;
 use crate::limits::INSTANCES_SWEPT_AT_ONCE;
 
@@ -56,8 +55,7 @@ pub(crate) fn doom(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Re
     let mut forget = transaction.prepare_cached("DELETE FROM process_instance WHERE key = ?")?;
     let mut pending = vec![instance];
     while let Some(instance) = pending.pop() {
-        documents::backfill_instance(transaction, instance)?;
-        erasure::note_tenants(transaction, (instance, instance))?;
+        erasure::note_deletion(transaction, (instance, instance))?;
         note.execute([instance])?;
         forget.execute([instance])?;
         for child in called.query_map([instance], |row| row.get(0))? {

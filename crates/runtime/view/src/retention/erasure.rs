@@ -3,6 +3,8 @@
 use rusqlite::{Connection, OptionalExtension};
 use skep_protocol::Key;
 
+use crate::aggregate::documents;
+use crate::entity::sql::tenant_of;
 use crate::request::DocumentReference;
 
 /// A database that has never had a row needs no rewrite, no backfill and no erasure.
@@ -54,12 +56,20 @@ pub(crate) fn set_erases_documents(connection: &Connection, is_on: bool) -> rusq
     connection.execute(sql, [is_on]).map(drop)
 }
 
-/// Keeps the tenants of the instances in a range of keys, which are about to be deleted.
-pub(super) fn note_tenants(connection: &Connection, instances: (Key, Key)) -> rusqlite::Result<()> {
-    let sql = "INSERT OR IGNORE INTO document_reference SELECT p.key, '', '', t.tenant_id
-        FROM erasure CROSS JOIN process_instance p CROSS JOIN definition_tenant t ON t.definition_key = p.definition
-        WHERE erases_documents AND p.key BETWEEN ? AND ?";
-    connection.prepare_cached(sql)?.execute(instances).map(drop)
+/// Queues the documents of all instances in a range of keys for erasure. Call it before their rows are deleted.
+pub(super) fn note_deletion(
+    connection: &Connection,
+    instances: (Key, Key),
+) -> rusqlite::Result<()> {
+    let mut insert = connection.prepare_cached(concat!(
+        "INSERT OR REPLACE INTO deleted_instance SELECT p.key, sweeps + 1, ",
+        tenant_of!("p.definition"),
+        " FROM erasure CROSS JOIN process_instance p WHERE erases_documents AND p.key BETWEEN ? AND ?"
+    ))?;
+    if insert.execute(instances)? > 0 {
+        documents::backfill_instances(connection, instances)?;
+    }
+    Ok(())
 }
 
 /// Records that the doomed instances in a range of keys have no rows left.
@@ -69,7 +79,7 @@ pub(super) fn note_sweep(connection: &Connection, instances: (Key, Key)) -> rusq
     let sql = match count.query_row([], |row| row.get(0)).optional()? {
         None => return Ok(()),
         Some(true) => {
-            "INSERT OR REPLACE INTO deleted_instance SELECT instance, (SELECT sweeps FROM erasure) FROM doomed
+            "INSERT OR IGNORE INTO deleted_instance SELECT instance, (SELECT sweeps FROM erasure), NULL FROM doomed
              WHERE instance BETWEEN ? AND ?"
         }
         Some(false) => {
@@ -85,8 +95,8 @@ pub(crate) fn deleted_tenant(
     key: Key,
     sweeps: u64,
 ) -> rusqlite::Result<Option<String>> {
-    let sql = "SELECT coalesce((SELECT tenant FROM document_reference WHERE instance = ?1 AND +id = ''), '<default>')
-        FROM deleted_instance WHERE key = ?1 AND sweep <= ?2";
+    let sql =
+        "SELECT tenant FROM deleted_instance WHERE key = ? AND sweep <= ? AND tenant IS NOT NULL";
     connection
         .prepare_cached(sql)?
         .query_row((key.cast_signed(), sweeps), |row| row.get(0))
@@ -104,13 +114,14 @@ pub(crate) fn deleted(
     connection.prepare_cached(sql)?.query_map((sweeps, after, count), |row| row.get(0))?.collect()
 }
 
-/// The references that these instances had.
+/// The references that these instances had when they were deleted.
 pub(crate) fn references(
     connection: &Connection,
     instances: &[Key],
 ) -> rusqlite::Result<Vec<DocumentReference>> {
     let mut select = connection.prepare_cached(
-        "SELECT id, hash, tenant FROM document_reference WHERE instance = ? AND +id != ''",
+        "SELECT id, hash, r.tenant FROM deleted_instance d CROSS JOIN document_reference r ON r.instance = d.key
+         WHERE d.key = ? AND d.tenant IS NOT NULL",
     )?;
     let mut references = Vec::new();
     for instance in instances {
@@ -122,13 +133,91 @@ pub(crate) fn references(
     Ok(references)
 }
 
-/// Drops the last rows of deleted instances. Seeding deletes running instances and adds them again; their references stay.
-pub(crate) fn forget(connection: &Connection, instances: &[Key]) -> rusqlite::Result<()> {
+/// Drops the last rows of instances that one of the first `sweeps` has removed. Seeding removes running instances and adds
+/// them again: their references stay, and so does a later deletion.
+pub(crate) fn forget(
+    connection: &Connection,
+    instances: &[Key],
+    sweeps: u64,
+) -> rusqlite::Result<()> {
     let mut references = connection.prepare_cached(
         "DELETE FROM document_reference WHERE instance = ?1 AND NOT EXISTS (SELECT 1 FROM process_instance WHERE key = ?1)",
     )?;
-    let mut deleted = connection.prepare_cached("DELETE FROM deleted_instance WHERE key = ?")?;
-    instances
-        .iter()
-        .try_for_each(|it| references.execute([it]).and_then(|_| deleted.execute([it])).map(drop))
+    let mut deleted =
+        connection.prepare_cached("DELETE FROM deleted_instance WHERE key = ? AND sweep <= ?")?;
+    for instance in instances {
+        if deleted.execute((instance, sweeps))? > 0 {
+            references.execute([instance])?;
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::batch::variables::Identity;
+    use crate::batch::{Batch, Watermark};
+    use crate::database::Database;
+    use crate::retention::deletion;
+
+    /// Writes the running instance 1, which refers to a document.
+    fn write_instance(database: &Database) {
+        let reference = r#"{"camunda.document.type":"camunda","documentId":"d","contentHash":"h"}"#;
+        let mut batch = Batch::default();
+        batch.process_instances.row(1).started = Some(1);
+        let identity = Identity { key: 2, instance: 1, scope: 1, is_update: false };
+        batch.variables.add(identity, "file", |text| text.push_str(reference));
+        database.transact(|it| set_erases_documents(it, true)).unwrap();
+        database.write(&batch, Watermark::default()).unwrap();
+    }
+
+    fn sweep(database: &Database) -> u64 {
+        while database.transact(|it| deletion::sweep(it, 1_000)).unwrap() > 0 {}
+        database.transact(|it| ErasureState::load(it)).unwrap().unwrap().sweeps
+    }
+
+    /// Whether it erases the documents that name it, and how many references it erases.
+    fn erases(database: &Database) -> (bool, usize) {
+        let sweeps = sweep(database);
+        let tenant = database.transact(|it| deleted_tenant(it, 1, sweeps)).unwrap();
+        (tenant.is_some(), database.transact(|it| references(it, &[1])).unwrap().len())
+    }
+
+    #[test]
+    fn an_instance_that_is_lost_to_damage_keeps_its_documents() {
+        let database = Database::packing();
+        write_instance(&database);
+        database.transact(|it| it.execute("DELETE FROM process_instance", [])).unwrap();
+        database.transact(deletion::doom_orphans).unwrap();
+        assert_eq!(erases(&database), (false, 0));
+        let sweeps = sweep(&database);
+        database.transact(|it| forget(it, &deleted(it, sweeps, 0, 10)?, sweeps)).unwrap();
+        let left =
+            database.transact(|it| it.prepare("SELECT 1 FROM document_reference")?.exists([]));
+        assert!(!left.unwrap());
+    }
+
+    #[test]
+    fn seeding_erases_no_document_and_hides_no_later_deletion() {
+        let database = Database::packing();
+        write_instance(&database);
+        database.transact(deletion::doom_open).unwrap();
+        assert_eq!(erases(&database), (false, 0));
+        let before = sweep(&database);
+        write_instance(&database);
+        database.transact(|it| deletion::delete(it, 1)).unwrap();
+        database.transact(|it| forget(it, &[1], before)).unwrap();
+        assert_eq!(erases(&database), (true, 1));
+    }
+
+    #[test]
+    fn a_deletion_after_a_salvage_finds_the_references_in_packed_rows() {
+        let database = Database::packing();
+        write_instance(&database);
+        let salvage = "DELETE FROM document_reference; UPDATE erasure SET unscanned_from = 0";
+        database.transact(|it| it.execute_batch(salvage)).unwrap();
+        database.transact(|it| deletion::delete(it, 1)).unwrap();
+        assert_eq!(erases(&database), (true, 1));
+    }
 }

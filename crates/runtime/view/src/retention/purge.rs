@@ -3,14 +3,12 @@
 use rusqlite::Transaction;
 
 use super::erasure;
-use crate::aggregate::documents;
 use crate::schema::coverage::{Coverage, Gap};
 
 /// Deletes all history, and the record of gaps in it.
 pub(crate) fn clear(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
-    documents::finish_backfill(transaction)?;
     let all = (0, i64::MAX.cast_unsigned());
-    erasure::note_tenants(transaction, all)?;
+    erasure::note_deletion(transaction, all)?;
     transaction.execute("INSERT OR IGNORE INTO doomed SELECT key FROM process_instance", [])?;
     erasure::note_sweep(transaction, all)?;
     // No key is above it, so the triggers of the rollups have nothing to subtract.

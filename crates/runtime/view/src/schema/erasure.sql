@@ -10,11 +10,11 @@ CREATE TABLE erasure (
 );
 
 -- The documents that the variables of an instance refer to, or once did. `hash` is empty if the reference has none.
--- An empty `id` stands for the documents whose metadata names a deleted instance; the default tenant needs no such row.
 CREATE TABLE document_reference (
     instance INTEGER, id TEXT, hash TEXT, tenant TEXT NOT NULL, PRIMARY KEY (instance, id, hash)
 ) WITHOUT ROWID;
 CREATE INDEX document_reference_id ON document_reference (id);
 
--- Instances that are gone, until their documents are. `sweep` is the value of `erasure.sweeps` at that time.
-CREATE TABLE deleted_instance (key INTEGER PRIMARY KEY, sweep INTEGER NOT NULL);
+-- Instances that are gone, until their documents are. `sweep` is the value of `erasure.sweeps` from which on a row counts.
+-- `tenant` is NULL if the instance was lost to a gap or to damage. That is no deletion, so its documents stay.
+CREATE TABLE deleted_instance (key INTEGER PRIMARY KEY, sweep INTEGER NOT NULL, tenant TEXT);

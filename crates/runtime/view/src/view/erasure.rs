@@ -99,6 +99,6 @@ impl DeletedInstances {
     /// # Errors
     /// When the database cannot be written.
     pub async fn forget(&self, keys: Vec<Key>) -> Result<(), ViewError> {
-        self.transact(move |it, _| erasure::forget(it, &keys)).await
+        self.transact(move |it, sweeps| erasure::forget(it, &keys, sweeps)).await
     }
 }

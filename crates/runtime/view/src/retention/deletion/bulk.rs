@@ -54,7 +54,7 @@ pub(crate) fn doom(transaction: &Transaction<'_>, mut instances: Vec<Key>) -> ru
             }
             drop(rows);
             let range = (first, last.or_else(|| rest.next()).unwrap_or(first));
-            erasure::note_tenants(transaction, range)?;
+            erasure::note_deletion(transaction, range)?;
             note.execute(range)?;
             delete.execute(range)?;
         }

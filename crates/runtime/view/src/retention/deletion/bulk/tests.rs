@@ -172,9 +172,9 @@ fn every_kind_of_deletion_keeps_the_tenants_for_the_erasure_of_documents() {
             }
             let keys: Vec<Key> = all.into_keys().collect();
             assert!(erasure::references(it, &keys)?.is_empty());
-            erasure::forget(it, &keys)
+            erasure::forget(it, &keys, 1_000)
         });
         checked.unwrap();
-        assert!(dump(&database)["document_reference"].is_empty());
+        assert!(dump(&database)["deleted_instance"].is_empty());
     }
 }
