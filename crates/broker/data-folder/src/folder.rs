@@ -10,7 +10,7 @@ use skep_broker_api::{
     keep_history_by_default, read_partitions, write_partitions,
 };
 use skep_cluster::{Features, LocalIncarnation, MetadataStore, ProtectionRecord};
-use skep_env::{Clock, Disk, MemoryDisk, replace_file};
+use skep_env::{Clock, Disk, MemoryDisk};
 use skep_partition::Store;
 use skep_protocol::PartitionId;
 use skep_storage::journal::MarkOptions;
@@ -44,11 +44,11 @@ pub struct DataFolder {
     /// No replica had run on it before it was opened.
     pub is_new: bool,
     config: FolderConfig,
-    slots: Slots,
+    pub(crate) slots: Slots,
     /// The state files that are in use, by slot. Opening one twice would corrupt it, and a backup may outlive its replica.
     states: Mutex<BTreeMap<u32, Weak<dyn StateStore>>>,
     /// The folders of removed replicas that could not be deleted yet.
-    undeleted: Mutex<Vec<PathBuf>>,
+    pub(crate) undeleted: Mutex<Vec<PathBuf>>,
 }
 
 /// The name of this process in the folder's lock, which another process shows in its error.
@@ -184,61 +184,13 @@ impl DataFolder {
         MetadataStore::open(self.disk.clone(), folder, slot)
     }
 
-    /// Detaches the data of a stopped replica, durably, and purges its log; returns its folder.
-    fn retire(&self, partition: PartitionId) -> std::io::Result<PathBuf> {
-        let (stream, home) = (self.stream(partition), self.home(partition));
-        self.slots.next_generation(partition)?;
-        // The data is unreachable from here on, so a crash only leaks its space.
-        if let Some(last) = stream.last_index() {
-            stream.purge_to(last);
-        }
-        Ok(home)
-    }
-
     /// The folder of a replica.
     pub(crate) fn home(&self, partition: PartitionId) -> PathBuf {
-        let usual = self.folder.join(format!("partition-{partition}"));
-        self.slots.folder(self.slots.slot(partition)).unwrap_or(usual)
+        self.home_of_slot(self.slots.slot(partition))
     }
 
-    /// Deletes the data of a replica that has stopped and was removed. After an error the data is still attached. A folder
-    /// that cannot be deleted is no error, and is left to [`Self::delete_forgotten`].
-    pub fn forget(&self, partition: PartitionId) -> std::io::Result<()> {
-        let folder = self.retire(partition)?;
-        self.undeleted.lock().push(folder);
-        if let Err(error) = self.delete_forgotten() {
-            tracing::warn!(%error, "the deletion of a removed replica is incomplete, and is retried");
-        }
-        Ok(())
-    }
-
-    /// Deletes the folders that [`Self::forget`] has left.
-    pub fn delete_forgotten(&self) -> std::io::Result<()> {
-        let mut result = Ok(());
-        self.undeleted.lock().retain(|folder| {
-            let Err(error) = unless_missing(skep_env::remove_tree(&*self.disk, folder)) else {
-                return false;
-            };
-            let text = format!("cannot delete {}: {error}", folder.display());
-            result = Err(std::io::Error::new(error.kind(), text));
-            true
-        });
-        result
-    }
-
-    /// Moves the state of a stopped, diverged replica aside for inspection, replacing an earlier copy. Returns its new
-    /// folder.
-    pub fn set_aside(&self, partition: PartitionId, reason: &str) -> std::io::Result<PathBuf> {
-        let disk = &*self.disk;
-        let kept = self.folder.join(DIVERGED_FOLDER).join(format!("partition-{partition}"));
-        unless_missing(skep_env::remove_tree(disk, &kept))?;
-        disk.create_dir(&kept)?;
-        replace_file(disk, &kept, "reason.txt", format!("{reason}\n").as_bytes())?;
-        let folder = self.retire(partition)?;
-        if let Err(error) = unless_missing(move_tree(disk, &folder, &kept)) {
-            tracing::warn!(%error, folder = %folder.display(), "not all files of the diverged replica were moved");
-        }
-        Ok(kept)
+    pub(crate) fn home_of_slot(&self, slot: u32) -> PathBuf {
+        self.slots.folder(slot).unwrap_or_else(|| self.folder.join(format!("partition-{slot}")))
     }
 
     /// The stored partition count. At the first start it stores this one.
@@ -252,27 +204,6 @@ impl DataFolder {
     pub fn keep_partitions(&self, partitions: u32) -> Result<(), BrokerError> {
         keep_partitions(&*self.disk, &self.folder, partitions)
     }
-}
-
-fn unless_missing(result: std::io::Result<()>) -> std::io::Result<()> {
-    result.or_else(
-        |error| if error.kind() == std::io::ErrorKind::NotFound { Ok(()) } else { Err(error) },
-    )
-}
-
-/// Moves a folder's content into another one, and removes it. A [`Disk`] renames only files.
-fn move_tree(disk: &dyn Disk, from: &Path, to: &Path) -> std::io::Result<()> {
-    let names = disk.list(from)?;
-    disk.create_dir(to)?;
-    for name in names {
-        let (from, to) = (from.join(&name), to.join(&name));
-        match disk.list(&from) {
-            Ok(_) => move_tree(disk, &from, &to)?,
-            Err(_) => disk.rename(&from, &to)?,
-        }
-    }
-    disk.sync_dir(to)?;
-    disk.remove_dir(from)
 }
 
 fn keep_partitions(disk: &dyn Disk, folder: &Path, partitions: u32) -> Result<(), BrokerError> {

@@ -7,6 +7,7 @@ mod config;
 mod copies;
 mod folder;
 pub mod limits;
+mod removal;
 mod slots;
 mod switch;
 

@@ -19,6 +19,11 @@ const SLOTS_NAME: &str = "replicas.json";
 /// The generation is in the bits above the partition id, which is below 2^13.
 const GENERATION_SHIFT: u32 = 16;
 
+/// The partition of a slot.
+pub(crate) fn partition_of(slot: u32) -> PartitionId {
+    slot & ((1 << GENERATION_SHIFT) - 1)
+}
+
 /// The slots of a node's replicas.
 pub(crate) struct Slots {
     disk: Arc<dyn Disk>,
@@ -42,10 +47,17 @@ impl Slots {
     /// The folder of a slot's state and snapshots; `None` for a first generation, which uses the partition's default
     /// folder.
     pub(crate) fn folder(&self, slot: u32) -> Option<PathBuf> {
-        let (partition, generation) =
-            (slot & ((1 << GENERATION_SHIFT) - 1), slot >> GENERATION_SHIFT);
+        let (partition, generation) = (partition_of(slot), slot >> GENERATION_SHIFT);
         (generation > 0)
             .then(|| self.folder.join(format!("partition-{partition}-life-{generation}")))
+    }
+
+    /// The slots of all earlier generations.
+    pub(crate) fn retired(&self) -> Vec<u32> {
+        let earlier = |(&partition, &current): (&PartitionId, &u32)| {
+            (0..current).map(move |generation| partition | generation << GENERATION_SHIFT)
+        };
+        self.generations.lock().iter().flat_map(earlier).collect()
     }
 
     /// Durably starts the next generation of a replica, which has no data.

@@ -16,6 +16,7 @@ mod history;
 mod jobs;
 #[path = "../support/noting.rs"]
 mod noting;
+mod orphans;
 mod purge;
 mod readers;
 mod readiness;

@@ -93,6 +93,11 @@ fn a_rollback_spares_the_last_complete_history() {
     holds("a-rollback-spares-the-last-complete-history");
 }
 
+#[test]
+fn a_broker_crashes_while_its_replica_is_removed() {
+    holds("a-broker-crashes-while-its-replica-is-removed");
+}
+
 /// It was taken for lost and removed, which left the history on one disk.
 #[test]
 fn a_leaving_replica_that_restarts_waits_for_the_other_views() {

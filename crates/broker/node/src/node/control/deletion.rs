@@ -20,7 +20,7 @@ pub(super) struct Deletion {
     has_view: bool,
 }
 
-fn failed(error: impl std::fmt::Display) -> HostError {
+pub(super) fn failed(error: impl std::fmt::Display) -> HostError {
     HostError(format!("cannot delete a removed replica: {error}"))
 }
 

@@ -11,6 +11,7 @@ mod export_backlog;
 mod hand_over;
 mod host;
 mod local;
+mod orphans;
 mod progress;
 mod rebalance;
 mod zones;
@@ -118,7 +119,8 @@ pub(super) fn start(inner: &Arc<NodeState>) {
     if let Some(node) = inner.layout.node_id {
         zones::start(inner, cluster);
         cluster.spawn(broken_links::run(weak.clone(), node));
-        cluster.spawn(reconcile_loop(weak));
+        cluster.spawn(reconcile_loop(weak.clone()));
+        cluster.spawn(orphans::run(weak, node));
     }
 }
 
