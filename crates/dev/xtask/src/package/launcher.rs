@@ -59,6 +59,11 @@ pub(super) fn stage_native(contents: &Contents, archives: &[PathBuf], folder: &P
         let mut tar = Command::new("tar");
         tar.args(["--strip-components=1", "-xzf"]).arg(archive).arg("-C").arg(&target);
         shell::run(tar.args(names.map(|name| format!("{prefix}{machine}/{name}"))))?;
+        if !commit.bytes().all(|it| it.is_ascii_hexdigit()) {
+            return Err(format!(
+                "cannot compare {file} with the commit `{commit}`; build with SKEP_COMMIT"
+            ));
+        }
         // A binary of another platform cannot be asked.
         let binary = std::fs::read(target.join("skep")).map_err(shell::cannot("read", archive))?;
         if !String::from_utf8_lossy(&binary).contains(commit) {
