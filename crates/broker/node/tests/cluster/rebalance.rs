@@ -43,7 +43,9 @@ async fn a_rebalance_skips_a_stopped_broker_and_returns_its_partition_later() {
     let plan = start(&gateway, true).await;
     assert_eq!(plan.running.unwrap().transfers[0], (plan.partitions[0], TransferProgress::Pending));
     let cancel = ManageRequest::CoordinatedRebalance(RebalanceCall::Cancel);
-    assert_eq!(gateway.manage(cancel).await.unwrap(), false, "a dry run starts nothing");
+    let was_running =
+        eventually(async || gateway.manage(cancel.clone()).await, Result::is_ok).await;
+    assert_eq!(was_running.unwrap(), false, "a dry run starts nothing");
 
     cluster.start_broker(0).await;
     let has_moved = |it: &Option<_>| {
