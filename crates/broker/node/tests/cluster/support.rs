@@ -193,8 +193,8 @@ pub(crate) async fn until(node: &RunningNode, expected: impl Fn(&Topology) -> bo
     seen.unwrap_or_else(|_| panic!("{:#?}", node.topology()));
 }
 
-/// Waits until any of these brokers may be stopped. Leaders do not show that: a replica that has missed the founding of its
-/// group, which may be the metadata group, votes only after it has heard from all others.
+/// Waits until any of these brokers may be stopped. The partitions' leaders do not show that: until the first leader of the
+/// metadata group has replicated its membership, no other broker can succeed it.
 pub(crate) async fn until_ready<'a>(brokers: impl IntoIterator<Item = &'a RunningNode>) {
     for broker in brokers {
         eventually(async || broker.not_ready_reasons(), Vec::is_empty).await;
