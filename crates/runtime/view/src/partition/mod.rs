@@ -446,10 +446,6 @@ impl Partition {
                 let changed = self.changes.since(*position, connection)?;
                 Ok(ViewResponse { changed: Some(changed), ..ViewResponse::default() })
             }
-            // A replica that does not respond may have the instances of the gap.
-            Some(ViewQuery::Documents(_)) if self.has_unconfirmed_gaps() => {
-                Err(ViewError::Unconfirmed(self.number))
-            }
             Some(ViewQuery::Documents(query)) => documents::run(connection, query),
             Some(ViewQuery::Usage(minute)) => count::usage(connection, *minute),
             // These do not read the database.

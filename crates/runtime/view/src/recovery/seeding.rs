@@ -2,21 +2,24 @@
 //! without a view, after a replica has installed a state snapshot, and after the database was lost.
 //!
 //! The state is converted to events, which are folded like those of the log. Ended instances stay, unless the gap contains a
-//! purge. The gap is recorded, so that it is repaired as soon as a replica has that history.
+//! purge, or the remaining log deletes them. The gap is recorded, so that it is repaired as soon as a replica has that history.
 
-use skep_feed::{Feed, Place};
+use skep_feed::{Feed, News, Place};
+use skep_protocol::codec::{Slot, Unread};
 
 use crate::batch::{Batch, Watermark};
 use crate::error::ViewError;
 use crate::limits::ROWS_REMOVED_MIN;
 use crate::partition::Partition;
 use crate::retention::{deletion, purge};
-use crate::write::fold::fold;
+use crate::write::fold::{fold, may_delete};
 use crate::write::steps::definitions::VariableHistory;
 use crate::write::steps::recorder::Recorder;
 
+const IN_PROGRESS: Watermark = Watermark { next_entry: 0, position: 0, is_seeding: true };
+
 /// Rebuilds the view. Returns the position at which the log continues, and its recorder; `None` if the state is not readable
-/// yet.
+/// yet, or the feed has ended.
 pub(crate) async fn run(
     partition: &Partition,
     feed: &mut dyn Feed,
@@ -27,10 +30,12 @@ pub(crate) async fn run(
     let coverage = partition.coverage_with_gap(place.position)?;
     partition.database.transact(|it| coverage.store_gaps(it))?;
     partition.reload_coverage()?;
-    let in_progress = Watermark { next_entry: 0, position: 0, is_seeding: true };
-    partition.write(&Batch::default(), in_progress)?;
+    partition.write(&Batch::default(), IN_PROGRESS)?;
     partition.database.transact(|it| purge::clear_if_missed(it, state.purge_position()))?;
     partition.reload_coverage()?;
+    if !replay_deletions(partition, feed, place).await? {
+        return Ok(None);
+    }
     partition.database.transact(deletion::doom_open)?;
     while partition.database.transact(|it| deletion::sweep(it, ROWS_REMOVED_MIN))? > 0 {
         // In a simulation everything runs on this thread.
@@ -42,7 +47,7 @@ pub(crate) async fn run(
         records.iter().for_each(|record| fold(&mut batch, record));
         batch.counters.clear_event_counts();
         events += records.len();
-        partition.write(&batch, in_progress)?;
+        partition.write(&batch, IN_PROGRESS)?;
         tokio::task::yield_now().await;
     }
     let Place { next: next_entry, position } = place;
@@ -59,4 +64,36 @@ pub(crate) async fn run(
          everything from this position on"
     );
     Ok(Some((place, recorder)))
+}
+
+/// Applies the deletions in the unacknowledged log before `end`, which the state does not remember. After a salvage that
+/// log is complete. Returns false if the feed has ended.
+async fn replay_deletions(
+    partition: &Partition,
+    feed: &mut dyn Feed,
+    end: Place,
+) -> Result<bool, ViewError> {
+    let (mut after, mut slot) = (feed.acknowledged(), Slot::default());
+    while after.next < end.next {
+        let entries = match feed.next(after).await {
+            Some(News::Entries(entries)) => entries,
+            Some(News::Gap(_)) => break,
+            None => return Ok(false),
+        };
+        let mut batch = Batch::default();
+        for entry in entries.iter().take_while(|it| it.index < end.next) {
+            let mut unread = Unread::of(entry.batch.clone());
+            while let Some(record) = unread.lend(&mut slot, may_delete)? {
+                fold(&mut batch, record);
+            }
+            after = entry.end();
+        }
+        // Only these are idempotent: the database may have some of the entries.
+        let Batch { deleted, deleted_evaluations, deleted_definitions, .. } = batch;
+        let deletions =
+            Batch { deleted, deleted_evaluations, deleted_definitions, ..Batch::default() };
+        partition.write(&deletions, IN_PROGRESS)?;
+        tokio::task::yield_now().await;
+    }
+    Ok(true)
 }

@@ -27,6 +27,7 @@ impl View {
     ) -> Result<(), ErasureError> {
         let partition = self.partition(number)?;
         partition.wait_for(position, timeout).await?;
+        self.check_gaps_confirmed(&partition)?;
         let mut result = partition.request_erasure();
         loop {
             match tokio::time::timeout(timeout, &mut result).await {
@@ -36,6 +37,15 @@ impl View {
                 }
                 Err(_) => {}
             }
+        }
+    }
+
+    /// Fails while another replica may fill a gap, which can have deletions and references to documents.
+    pub(super) fn check_gaps_confirmed(&self, partition: &Partition) -> Result<(), ViewError> {
+        match partition.number {
+            number if partition.are_gaps_confirmed() || !self.has_peers(number) => Ok(()),
+            number if partition.is_outdone() => Err(ViewError::Incomplete(number)),
+            number => Err(ViewError::Unconfirmed(number)),
         }
     }
 

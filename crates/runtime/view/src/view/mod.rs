@@ -372,6 +372,9 @@ impl View {
             _ => request.position.max(partition.begin_search(committed)),
         };
         partition.wait_for(position, timeout).await?;
+        if matches!(request.question, Some(ViewQuery::Documents(_))) {
+            self.check_gaps_confirmed(&partition)?;
+        }
         let steps = self.0.hooks.steps.get().cloned();
         if self.is_in_memory() {
             return partition.execute(&request, steps);

@@ -89,6 +89,38 @@ async fn a_damaged_page_costs_only_its_rows_and_searches_say_so() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_salvage_applies_the_deletions_before_its_checkpoint_and_blocks_no_erasure() {
+    let folder = tempfile::tempdir().unwrap();
+    let (work, ..) =
+        damaged(folder.path(), |bytes, last_leaf| bytes[last_leaf("process_instance")] ^= 1).await;
+    let single = HistoryDeletionRecord {
+        resource_type: HistoryType::ProcessInstance as i32,
+        ..Default::default()
+    };
+    let batch = BatchOperationRecord {
+        batch_operation_type: BatchOperationType::DeleteProcessInstance as i32,
+        item_keys: vec![20],
+        ..BatchOperationRecord::default()
+    };
+    let deletions = vec![
+        (10, Payload::HistoryDeletion(HistoryDeletionIntent::Deleted, single)),
+        (9, Payload::BatchOperationExecution(BatchOperationExecutionIntent::Executed, batch)),
+    ];
+    // The new instance belongs on the damaged page, so this entry cannot be written.
+    let position = work.log.commit(2, [begun(50_000, 0), deletions].concat());
+    work.log.checkpoint(2, begun(50_000, 0));
+    let found = work.keys("process-instances", position).await;
+    assert_eq!((found.first(), found.last()), (Some(&30), Some(&50_000)));
+    assert_eq!(work.keys("variables", position).await[0], 32);
+
+    work.view.erase(1, position, PATIENCE).await.unwrap();
+    let question = Some(ViewQuery::Documents(skep_view::DocumentQuery::default()));
+    let references = work.view.ask(1, ViewRequest { position, question }, position, PATIENCE).await;
+    assert_eq!(references.problem, None);
+    work.end().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_index_of_packed_rows_is_rebuilt_without_a_loss() {
     let folder = tempfile::tempdir().unwrap();
     let (work, ..) =

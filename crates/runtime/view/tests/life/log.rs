@@ -57,9 +57,15 @@ impl Log {
 
     /// The log up to here goes, and the state says what there is.
     pub(crate) fn purge(&self, time: i64, state: Vec<(Key, Payload)>) {
+        self.checkpoint(time, state);
+        let mut content = self.0.content.lock();
+        content.begins = content.entries.len();
+    }
+
+    /// Stores the state at the end of the log.
+    pub(crate) fn checkpoint(&self, time: i64, state: Vec<(Key, Payload)>) {
         let mut content = self.0.content.lock();
         let place = content.entries.last().map_or(Place::default(), Entry::end);
-        content.begins = content.entries.len();
         content.state = Some((place, records(0, time, state)));
     }
 

@@ -79,6 +79,8 @@ async fn a_gap_is_reported_and_repaired_when_a_replica_is_back() {
         let work = Work::begin(view, &purged_log()).await;
         assert_eq!(work.keys("process-instances", position).await, [200]);
         assert!(is_incomplete(&work));
+        let obstacle = work.view.erase(1, position, PATIENCE).await.unwrap_err().to_string();
+        assert!(obstacle.contains("does not respond"), "{obstacle}");
         peer.is_reachable.store(true, Ordering::Relaxed);
         assert_only(&work, &[100, 200]).await;
         let position = work.log.commit(2, begun(300, 0));

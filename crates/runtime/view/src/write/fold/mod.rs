@@ -50,6 +50,12 @@ pub(crate) fn is_relevant(outline: &Outline) -> bool {
             .is_none_or(process_instance::is_relevant)
 }
 
+/// Whether a record may delete history, other than by a purge.
+pub(crate) fn may_delete(outline: &Outline) -> bool {
+    [ValueType::HistoryDeletion as u8, ValueType::BatchOperationExecution as u8]
+        .contains(&outline.value_type)
+}
+
 /// Adds a record to a batch.
 pub(crate) fn fold(batch: &mut Batch, record: &Record) {
     if record.record_type != RecordType::Event {
