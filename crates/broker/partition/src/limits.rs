@@ -271,6 +271,9 @@ pub(crate) const LEADER_KEY_GAP_TERMS: u64 = 8;
 /// A replica that needs longer for one command, or for one commit, is unhealthy; microseconds. Clients have timed out by then.
 pub const PARTITION_STALL_US: u64 = 15_000_000;
 
-/// How often a partition that rejects work for its view's backlog looks whether that has shrunk, in milliseconds: a
-/// fraction of the time that the view needs for it.
-pub(crate) const VIEW_BACKLOG_POLL_MS: u64 = 50;
+/// How often a partition in a write stall polls its view's backlog, in milliseconds: the node samples it at that interval.
+pub(crate) const VIEW_BACKLOG_POLL_MS: u64 = 10;
+
+/// How long a write stall delays new work before it rejects it, in microseconds: longer than a large transaction of the
+/// view, and far below the timeouts of clients.
+pub(crate) const WRITE_STALL_US_MAX: u64 = 2_000_000;

@@ -321,7 +321,7 @@ pub const ANALYTICS_BUCKETS_MAX: u64 = 1_000;
 /// Range of an analytics query in milliseconds, ten years: it merges one histogram for each day and element.
 pub const ANALYTICS_RANGE_MAX_MS: i64 = 3_660 * 24 * 60 * 60 * 1000;
 
-/// Estimated bytes of committed log that the views of a node may have yet to read, before new work is rejected: about
+/// Estimated bytes of committed log that the views of a node may have yet to read, before new work is stalled: about
 /// the three seconds that a search waits.
 pub(crate) const BACKLOG_BYTES_MAX: u64 = 48 * 1024 * 1024;
 

@@ -13,6 +13,15 @@ use crate::limits;
 /// Counts the requests and bytes of one partition that were accepted and are not committed yet.
 pub struct RequestLimiter(Mutex<State>);
 
+/// What the view's backlog does to new work.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum ViewPressure {
+    #[default]
+    None,
+    Delaying,
+    Rejecting,
+}
+
 struct State {
     requests: usize,
     bytes: usize,
@@ -22,8 +31,7 @@ struct State {
     heavy_requests: usize,
     /// While disk space is low: the admission level, and the error message for rejected commands.
     restriction: Option<(AdmissionLevel, String)>,
-    /// The view's backlog is at its limit.
-    is_view_behind: bool,
+    view_pressure: ViewPressure,
     /// An operator has fixed the limit.
     fixed: bool,
 }
@@ -37,7 +45,7 @@ impl RequestLimiter {
             decreased_at_us: 0,
             heavy_requests: 0,
             restriction: None,
-            is_view_behind: false,
+            view_pressure: ViewPressure::None,
             fixed: false,
         }))
     }
@@ -53,14 +61,13 @@ impl RequestLimiter {
         {
             return Err(BrokerError::exhausted(reason.clone()));
         }
-        if state.is_view_behind && !is_exempt(payload) && !AdmissionLevel::Finishing.allows(payload)
-        {
-            return Err(BrokerError::exhausted(
-                "backpressure: the history of this partition is behind its log, and catches up first; try again \
-                 later, with exponential backoff",
-            ));
-        }
-        let factor = if is_exempt(payload) { limits::EXEMPT_FACTOR } else { 1 };
+        let has_priority = match state.view_pressure {
+            ViewPressure::None => is_exempt(payload),
+            ViewPressure::Rejecting if is_new_work(payload) => return Err(view_behind()),
+            // Stalled requests may fill the limit, and must not keep running instances from finishing.
+            ViewPressure::Delaying | ViewPressure::Rejecting => !is_new_work(payload),
+        };
+        let factor = if has_priority { limits::EXEMPT_FACTOR } else { 1 };
         if state.requests >= state.limit * factor {
             return Err(BrokerError::exhausted(format!(
                 "backpressure: {} requests are waiting on this partition, which is its current \
@@ -103,9 +110,8 @@ impl RequestLimiter {
         self.0.lock().restriction = restriction;
     }
 
-    /// Rejects new work while the view's backlog is at its limit.
-    pub(crate) fn set_view_behind(&self, is_behind: bool) {
-        self.0.lock().is_view_behind = is_behind;
+    pub(crate) fn set_view_pressure(&self, pressure: ViewPressure) {
+        self.0.lock().view_pressure = pressure;
     }
 
     /// Moves an accepted request from the ordinary count to that of heavy requests, which take `cost_us` each.
@@ -149,6 +155,19 @@ impl RequestLimiter {
     }
 }
 
+/// Whether a command is subject to [`ViewPressure`].
+pub(crate) fn is_new_work(payload: &Payload) -> bool {
+    !is_exempt(payload) && !AdmissionLevel::Finishing.allows(payload)
+}
+
+/// The error of [`ViewPressure::Rejecting`].
+pub(crate) fn view_behind() -> BrokerError {
+    BrokerError::exhausted(
+        "backpressure: the history of this partition is behind its log, and catches up first; try again later, with \
+         exponential backoff",
+    )
+}
+
 /// Commands that finish or undo work have a higher limit, because rejecting them would keep the load up. Internal
 /// commands bypass the limiter.
 fn is_exempt(payload: &Payload) -> bool {
@@ -190,6 +209,20 @@ mod tests {
             limiter.accept(&complete(), 1).unwrap();
         }
         assert!(limiter.accept(&complete(), 1).is_err(), "exempt commands are bounded too");
+    }
+
+    #[test]
+    fn stalled_requests_leave_room_for_workers() {
+        let limiter = RequestLimiter::new();
+        let poll = Payload::JobBatch(skep_protocol::JobBatchIntent::Activate, Default::default());
+        limiter.set_view_pressure(ViewPressure::Delaying);
+        while limiter.accept(&publish(), 1).is_ok() {}
+        assert_eq!(limiter.usage().0, limits::REQUESTS_INITIAL);
+        for pressure in [ViewPressure::Delaying, ViewPressure::Rejecting] {
+            limiter.set_view_pressure(pressure);
+            limiter.accept(&poll, 1).unwrap();
+            limiter.accept(&complete(), 1).unwrap();
+        }
     }
 
     #[test]

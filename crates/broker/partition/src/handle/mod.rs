@@ -12,4 +12,5 @@ pub(crate) use control::ReadReply;
 pub use control::{CheckpointError, ControlMessage, Inspector, PartStep};
 pub use inbox::{ClientRequest, Inbox};
 pub use limiter::RequestLimiter;
+pub(crate) use limiter::{ViewPressure, is_new_work, view_behind};
 pub use status::SharedStatus;

@@ -30,6 +30,7 @@ use crate::processor::push::JobReminder;
 use crate::processor::reads::Reads;
 use crate::processor::scheduler::FairScheduler;
 use crate::processor::space::DiskBudget;
+use crate::processor::write_stall::WriteStall;
 use crate::state::{Committed, Processed, StateMachine, StoreError};
 
 /// The recipient of a response.
@@ -126,6 +127,7 @@ pub struct Partition<E, R> {
     /// A leadership transfer is in progress, and processing is paused.
     pub(super) handing_over: bool,
     pub(super) disk_budget: DiskBudget,
+    pub(super) write_stall: WriteStall,
     /// The activity counter. Two equal readings of an idle partition mean that nothing happened in between.
     pub(super) activity: u64,
     pub(super) quiesce: Vec<oneshot::Sender<u64>>,
@@ -206,6 +208,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             stalled: None,
             handing_over: false,
             disk_budget: DiskBudget::default(),
+            write_stall: WriteStall::default(),
             activity: 0,
             quiesce: Vec::new(),
             inspections: Vec::new(),
@@ -296,8 +299,8 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             // Raft runs on this thread too.
             tokio::task::yield_now().await;
         } else {
-            // A partition in a batching delay is not idle: requests and due work may be waiting.
-            if delay.is_none() {
+            // A partition in a batching delay or a write stall is not idle: requests and due work may be waiting.
+            if delay.is_none() && self.write_stall.requests.is_empty() {
                 self.answer_quiesce();
             }
             self.answer_inspections();
@@ -311,6 +314,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
     fn follow_up_events(&mut self) {
         self.answer_readers();
         self.watch_space();
+        self.advance_write_stall();
         self.publish_distributions();
         self.return_misrouted();
     }

@@ -96,7 +96,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
                 }
             }
         }
-        for request in self.scheduler.take_all() {
+        for request in self.take_queued() {
             self.return_request(request);
         }
         self.commands.clear();

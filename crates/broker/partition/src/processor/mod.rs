@@ -28,6 +28,7 @@ mod scheduler;
 mod space;
 #[cfg(test)]
 mod tests;
+mod write_stall;
 
 pub use captures::{CapturedPart, PartFailure, PartRequest, PartWriter};
 pub use checkpoint::{CheckpointJob, CheckpointSettings};

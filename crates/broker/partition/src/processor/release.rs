@@ -79,7 +79,9 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         for ProcessedRequest { bytes, accepted_us } in round.requests {
             let latency_us = now_us.saturating_sub(accepted_us);
             self.metrics.request.record(seconds(latency_us));
-            let judged_us = Some(latency_us).filter(|_| !self.scheduler.was_delayed(accepted_us));
+            let was_delayed = self.scheduler.was_delayed(accepted_us)
+                || self.write_stall.was_delayed(accepted_us);
+            let judged_us = (!was_delayed).then_some(latency_us);
             self.parts.limiter.done(bytes, judged_us, now_us);
         }
         for (key, incident) in &round.incidents {

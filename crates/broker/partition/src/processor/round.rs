@@ -82,10 +82,21 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
 
     /// Queues a request, or rejects it if the queues of heavy commands are full.
     pub(super) fn add_request(&mut self, request: Box<ClientRequest>) {
+        if self.write_stall.delays(&request) {
+            self.write_stall.requests.push_back(request);
+            return;
+        }
         let engine = &self.engine;
         if let Err(refused) = self.scheduler.add(request, &|command| engine.subject_of(command)) {
             self.refuse_all(vec![refused]);
         }
+    }
+
+    /// Removes all requests that [`Self::add_request`] has queued.
+    pub(super) fn take_queued(&mut self) -> VecDeque<Box<ClientRequest>> {
+        let mut requests = self.scheduler.take_all();
+        requests.append(&mut self.write_stall.requests);
+        requests
     }
 
     fn refuse_all(&self, refused: Vec<Refused>) {

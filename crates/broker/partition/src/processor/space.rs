@@ -29,7 +29,7 @@ pub struct DiskBudget {
     pub admits: AdmissionLevel,
     /// The error message for rejected commands.
     pub reason: String,
-    /// The view is too far behind. That rejects new work like any backpressure, and does not affect health.
+    /// The view is too far behind. That stalls new work, and does not affect health.
     pub is_view_behind: bool,
 }
 
@@ -54,7 +54,6 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         };
         let disk_budget = (self.parts.disk_budget)(pending);
         if disk_budget != self.disk_budget {
-            self.parts.limiter.set_view_behind(disk_budget.is_view_behind);
             self.disk_budget = disk_budget;
             self.publish_space();
         }
@@ -72,7 +71,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             return;
         };
         self.parts.status.set_health(PartitionHealth::Unhealthy { reason: reason.clone() });
-        let mut waiting = self.scheduler.take_all();
+        let mut waiting = self.take_queued();
         waiting.extend(self.parts.inbox.take_requests());
         for request in waiting {
             if admits.allows(&request.command.payload) {

@@ -62,8 +62,9 @@ pub(super) struct Node {
     /// While it is `Some`, checkpoints wait here instead of being written.
     pub(super) queued_checkpoints: Arc<Mutex<Option<Vec<CheckpointJob>>>>,
     stream: StreamHandle,
-    inbox: Arc<Inbox>,
-    limiter: Arc<RequestLimiter>,
+    pub(super) inbox: Arc<Inbox>,
+    pub(super) limiter: Arc<RequestLimiter>,
+    pub(super) budget: Arc<Mutex<DiskBudget>>,
     sent: Arc<Sent>,
     /// The engine's counts and position, as of the last look.
     state: Arc<Mutex<Look>>,
@@ -428,6 +429,8 @@ async fn start_node(start: Start) -> Node {
     let queue = queued_checkpoints.clone();
     let (of_engine, of_checks, of_writer, shared) =
         (store.clone(), store.clone(), store.clone(), Arc::clone(&state));
+    let budget = Arc::<Mutex<DiskBudget>>::default();
+    let shared_budget = budget.clone();
     let parts = PartitionParts {
         id: 1,
         clock,
@@ -457,7 +460,7 @@ async fn start_node(start: Start) -> Node {
         keys: crate::processor::keys::KeyPolicy::default(),
         first_command: None,
         on_protected_state: Box::new(|| {}),
-        disk_budget: Box::new(|_| DiskBudget::default()),
+        disk_budget: Box::new(move |_| shared_budget.lock().clone()),
     };
     let partition = Partition::new(parts).unwrap();
     let watched = replica.clone();
@@ -474,6 +477,7 @@ async fn start_node(start: Start) -> Node {
         stream,
         inbox,
         limiter,
+        budget,
         sent,
         state,
         running,

@@ -11,3 +11,4 @@ mod replicas;
 mod returns;
 mod single;
 mod slow_disk;
+mod write_stall;
