@@ -8,7 +8,6 @@ mod exporting;
 mod first_partition;
 mod force;
 mod gauges;
-mod history;
 mod inspection;
 mod losses;
 mod manage;

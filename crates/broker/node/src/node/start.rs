@@ -24,7 +24,7 @@ use skep_protocol::limits::PARTITIONS_MAX;
 use crate::config::BrokerConfig;
 use crate::local_transport::LocalTransport;
 use crate::node::control::ControlPlane;
-use crate::node::{NodeLayout, NodeState, exporting, history, recovery};
+use crate::node::{NodeLayout, NodeState, exporting, recovery};
 use crate::replica::{InitialMembership, Replicas, ReplicasParts};
 
 const FLAGS_RULE: &str = "--partitions and --replication-factor only create a cluster; change it with `skep cluster scale`";
@@ -216,9 +216,6 @@ async fn start_member(
     // No replica runs yet, so all will know of a rollback that the introductions have revealed.
     progress.restarted();
     let document = cluster.config();
-    if let (Some(view), Some(document)) = (&config.view, &document) {
-        history::remove_orphaned_views(view, document, node_id);
-    }
     // Without an active incarnation, `reconcile` starts the replicas later.
     let is_active = data.incarnation.stored().is_active(node_id);
     let mine: Vec<_> = document

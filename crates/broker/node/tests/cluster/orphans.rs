@@ -1,6 +1,7 @@
 //! A broker deletes the replicas whose removal it has missed or not finished.
 
 use skep_broker_api::{Backend, ManageRequest, TopologyChange};
+use skep_view::{VIEW_FOLDER, database_name};
 
 use crate::support::*;
 
@@ -31,5 +32,21 @@ async fn a_removed_replica_is_deleted_after_a_restart() {
         eventually(stored, |it| *it == [false, true, true]).await;
         until_ready(cluster.brokers.values()).await;
     }
+
+    // Only its view is left. That stays until a coordinator confirms the removal.
+    for broker in std::mem::take(&mut cluster.brokers).values() {
+        broker.shutdown().await;
+    }
+    let views = [1, 2].map(|id| data.join(VIEW_FOLDER).join(database_name(id)));
+    std::fs::create_dir_all(data.join(VIEW_FOLDER)).unwrap();
+    std::fs::write(&views[0], "history").unwrap();
+    cluster.has_views = true;
+    cluster.start_broker(2).await;
+    eventually(async || views[1].exists(), |it| *it).await;
+    assert!(views[0].exists());
+    cluster.start_broker(0).await;
+    cluster.start_broker(1).await;
+    eventually(async || views[0].exists(), |it| !*it).await;
+    assert!(views[1].exists());
     cluster.stop().await;
 }

@@ -15,6 +15,7 @@ use skep_protocol::{
     Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord, Key, NO_KEY,
     Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord, ResourceRecord, key,
 };
+use skep_view::{DatabaseLocation, VIEW_FOLDER, View};
 
 /// Long enough for a loaded machine; nothing here waits for it to pass.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
@@ -60,6 +61,8 @@ pub(crate) struct TestCluster {
     pub(crate) gateway: RunningNode,
     /// The readers of brokers that are started from now on.
     pub(crate) readers: Readers,
+    /// Whether they have a view.
+    pub(crate) has_views: bool,
     /// Their `--max-feature-level`.
     pub(crate) max_feature_level: FeatureLevel,
 }
@@ -101,6 +104,7 @@ impl TestCluster {
             brokers,
             gateway,
             readers,
+            has_views: false,
             max_feature_level,
         };
         for id in 0..3 {
@@ -117,7 +121,10 @@ impl TestCluster {
         config.readers = self.readers.clone();
         config.max_feature_level = self.max_feature_level;
         if self.replication_factor > 1 {
-            config.data = DataLocation::Folder(self.folder.path().join(id.to_string()));
+            let data = self.folder.path().join(id.to_string());
+            let views = DatabaseLocation::Folder(data.join(VIEW_FOLDER));
+            config.view = self.has_views.then(|| View::new(views));
+            config.data = DataLocation::Folder(data);
             config.journal_segment_bytes = 4 * 1024 * 1024;
         }
         let broker = RunningNode::start(config, Environment::system()).await.unwrap();

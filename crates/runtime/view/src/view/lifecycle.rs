@@ -145,6 +145,11 @@ impl View {
             .transpose()
     }
 
+    /// The partitions that have files here, possibly repeated.
+    pub fn stored_partitions(&self) -> impl Iterator<Item = PartitionId> {
+        self.folder().into_iter().flat_map(files::list).map(|(number, _)| number)
+    }
+
     /// Removes all files of the partitions whose replica has left this node, also those that were set aside.
     ///
     /// # Errors

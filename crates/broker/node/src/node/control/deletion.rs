@@ -6,8 +6,9 @@ use std::sync::Arc;
 use skep_broker_api::{ClusterConfig, METADATA_PARTITION};
 use skep_cluster::HostError;
 use skep_protocol::PartitionId;
+use skep_view::{View, ViewError};
 
-use crate::node::{NodeState, history};
+use crate::node::NodeState;
 
 /// The unfinished deletions.
 pub(super) type Deletions = BTreeMap<PartitionId, Deletion>;
@@ -31,9 +32,19 @@ impl NodeState {
         partition: PartitionId,
         config: &Arc<ClusterConfig>,
     ) -> Result<(), HostError> {
+        self.delete_remains(partition, config, true)
+    }
+
+    /// Like [`Self::delete_replica`]. Without `has_data`, only its view is left.
+    pub(super) fn delete_remains(
+        &self,
+        partition: PartitionId,
+        config: &Arc<ClusterConfig>,
+        has_data: bool,
+    ) -> Result<(), HostError> {
         let has_view = partition != METADATA_PARTITION;
         let deletion =
-            Deletion { removed_by: has_view.then(|| config.clone()), has_data: true, has_view };
+            Deletion { removed_by: has_view.then(|| config.clone()), has_data, has_view };
         self.control.deletions.lock().insert(partition, deletion);
         self.finish_deletion(partition)
     }
@@ -45,8 +56,7 @@ impl NodeState {
         let replicas = self.replicas.lock();
         let Some(replicas) = replicas.as_ref() else { return Ok(()) };
         let (view, node) = (self.view.as_ref(), replicas.parts.config.node_id);
-        let keep =
-            |config: &Arc<ClusterConfig>| history::keep_given_up(view, config, partition, node);
+        let keep = |config: &Arc<ClusterConfig>| keep_given_up(view, config, partition, node);
         let kept = deletion.removed_by.as_ref().map_or(Ok(()), keep);
         if kept.is_ok() {
             deletion.removed_by = None;
@@ -74,4 +84,28 @@ impl NodeState {
         let deleted = replicas.as_ref().map_or(Ok(()), |it| it.parts.data.delete_forgotten());
         result.and(deleted.map_err(failed))
     }
+}
+
+/// Keeps the view of a replica that was removed by force, because it may be the only copy of some history.
+fn keep_given_up(
+    view: Option<&View>,
+    config: &ClusterConfig,
+    partition: PartitionId,
+    node: u32,
+) -> Result<(), ViewError> {
+    let Some(given_up) = config.given_up_with(partition, node) else { return Ok(()) };
+    tracing::error!(
+        partition,
+        change = given_up.change_id,
+        reason = given_up.reason,
+        "this replica was removed by force; deleting its state and its log, with any unexported records"
+    );
+    if let Some(path) = view.map_or(Ok(None), |it| it.keep_removed(partition))? {
+        tracing::error!(
+            partition,
+            kept_at = %path.display(),
+            "the view of a replica that was removed by force may be the only copy of some history, and is kept"
+        );
+    }
+    Ok(())
 }

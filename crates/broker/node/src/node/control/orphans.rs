@@ -1,38 +1,53 @@
 //! Deletes orphaned replicas: those that were removed while this broker was down, or whose removal a crash interrupted.
-//! They never start, so reconciliation does not see them.
+//! They never start, so reconciliation does not see them. Only the view may be left, as after a removal by 0.1.1.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
 use skep_broker_api::{ClusterConfig, METADATA_PARTITION, ManageRequest, ManageResult};
 use skep_cluster::HostError;
 use skep_protocol::PartitionId;
+use skep_view::View;
 
 use super::deletion::failed;
 use super::{COORDINATOR_TIMEOUT, RETRY_PAUSE};
 use crate::node::NodeState;
 use crate::rpc::{NodeRequest, call};
 
+/// The stored replicas that have not run yet, and whether each has more than a view.
+type Stopped = BTreeMap<PartitionId, bool>;
+
 /// Runs after a start, until every stored replica is running or deleted.
 pub(super) async fn run(inner: Weak<NodeState>, node: u32) {
-    let (mut stopped, mut has_warned) = (None, false);
+    let mut has_warned = false;
+    let mut warn = |error: HostError| {
+        if !std::mem::replace(&mut has_warned, true) {
+            tracing::warn!(%error, "the deletion of orphaned replicas is retried");
+        }
+    };
+    let mut stopped = loop {
+        let Some(state) = inner.upgrade() else { return };
+        match state.stored_replicas().await {
+            Ok(stored) => break stored,
+            Err(error) => warn(error),
+        }
+        drop(state);
+        tokio::time::sleep(RETRY_PAUSE).await;
+    };
     loop {
-        let suspects = |it: Arc<NodeState>| {
-            let config = it.config().filter(|it| it.version > 1);
-            let mut stopped = stopped.iter().flat_map(BTreeSet::iter);
-            config.is_some_and(|config| stopped.any(|id| config.member(*id, node).is_none()))
+        let has_suspect = |config: Arc<ClusterConfig>| {
+            stopped.keys().any(|id| config.member(*id, node).is_none())
         };
-        let version = match inner.upgrade().is_some_and(suspects) {
-            true => coordinator_version(&inner, node).await,
-            false => None,
-        };
+        let version =
+            match inner.upgrade().and_then(|it| it.own_config(node)).is_some_and(has_suspect) {
+                true => coordinator_version(&inner, node).await,
+                false => None,
+            };
         let Some(state) = inner.upgrade() else { return };
         match state.delete_orphans(&mut stopped, node, version).await {
-            Ok(true) => return,
-            Err(error) if !std::mem::replace(&mut has_warned, true) => {
-                tracing::warn!(%error, "the deletion of orphaned replicas is retried");
-            }
-            Ok(false) | Err(_) => {}
+            Ok(()) if stopped.is_empty() => return,
+            Ok(()) => {}
+            Err(error) => warn(error),
         }
         drop(state);
         tokio::time::sleep(RETRY_PAUSE).await;
@@ -54,42 +69,50 @@ async fn coordinator_version(inner: &Weak<NodeState>, node: u32) -> Option<u64> 
 }
 
 impl NodeState {
-    /// `stopped` are the stored replicas that have not run yet, once they are listed. Returns whether none is left.
+    /// Resumes interrupted removals, and lists the other replicas.
+    async fn stored_replicas(&self) -> Result<Stopped, HostError> {
+        let _exclusive = self.control.replica_changes.lock().await;
+        let parts = self.parts().map_err(failed)?;
+        parts.data.resume_removals().map_err(failed)?;
+        let views = self.view.iter().flat_map(View::stored_partitions);
+        let mut stored: Stopped = views.map(|id| (id, false)).collect();
+        stored
+            .extend(parts.data.stored_replicas().map_err(failed)?.into_iter().map(|id| (id, true)));
+        Ok(stored)
+    }
+
+    /// Takes the replicas out of `stopped` that are running by now, or that it deletes.
     async fn delete_orphans(
         &self,
-        stopped: &mut Option<BTreeSet<PartitionId>>,
+        stopped: &mut Stopped,
         node: u32,
         coordinator_version: Option<u64>,
-    ) -> Result<bool, HostError> {
+    ) -> Result<(), HostError> {
         let _exclusive = self.control.replica_changes.lock().await;
-        let stopped = match stopped {
-            Some(stopped) => stopped,
-            None => {
-                let parts = self.parts().map_err(failed)?;
-                parts.data.resume_removals().map_err(failed)?;
-                stopped.insert(parts.data.stored_replicas().map_err(failed)?)
-            }
-        };
-        stopped.retain(|id| match *id {
+        stopped.retain(|id, _| match *id {
             METADATA_PARTITION => self.control.group().is_none(),
             id => self.registry.get(id).is_none(),
         });
-        let is_current =
-            |it: &ClusterConfig| coordinator_version.is_some_and(|version| version <= it.version);
-        if let Some(config) = self.config().filter(|it| is_current(it) && self.belongs_to(it, node))
+        if let Some(config) = self.own_config(node)
+            && coordinator_version.is_some_and(|version| version <= config.version)
         {
-            for partition in stopped.extract_if(.., |id| config.member(*id, node).is_none()) {
+            for (partition, has_data) in
+                stopped.extract_if(.., |id, _| config.member(*id, node).is_none())
+            {
                 tracing::info!(partition, version = config.version, "deleting an orphaned replica");
-                self.delete_replica(partition, &config)?;
+                self.delete_remains(partition, &config, has_data)?;
             }
         }
-        self.finish_deletions()?;
-        Ok(stopped.is_empty())
+        self.finish_deletions()
     }
 
-    /// Whether this broker's data is certainly from that cluster. Incarnation 0 is shared by all clusters of early releases.
-    fn belongs_to(&self, config: &ClusterConfig, node: u32) -> bool {
-        self.local.stored().is_active(node)
-            && (self.local.id() != Some(0) || config.brokers.contains_key(&node))
+    /// The configuration, if this broker's data is certainly from that cluster. Version 1 may come from flags, and
+    /// incarnation 0 is shared by all clusters of early releases.
+    fn own_config(&self, node: u32) -> Option<Arc<ClusterConfig>> {
+        self.config().filter(|config| {
+            config.version > 1
+                && self.local.stored().is_active(node)
+                && (self.local.id() != Some(0) || config.brokers.contains_key(&node))
+        })
     }
 }
