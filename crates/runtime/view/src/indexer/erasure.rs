@@ -222,10 +222,10 @@ mod tests {
             database.write(&batch, written).unwrap();
             database.start_packing().unwrap();
             database.transact(|it| set_erases_documents(it, true)).unwrap();
-            let known = || database.transact(|it| references(it, &[last])).unwrap().len();
-            assert_eq!(known(), 0);
+            let any = "SELECT 1 FROM document_reference";
+            assert!(!database.transact(|it| it.prepare(any)?.exists([])).unwrap());
             database.write(&removal, written).unwrap();
-            assert_eq!(known(), 1);
+            assert_eq!(database.transact(|it| references(it, &[last])).unwrap().len(), 1);
         }
     }
 

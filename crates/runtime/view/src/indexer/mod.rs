@@ -422,8 +422,7 @@ impl<'a> Indexer<'a> {
         let is_new =
             |gap: &Gap| self.awaits_donor.is_some() || self.feed.acknowledged().position < gap.last;
         self.partition.coverage().gaps.last().is_some_and(is_new)
-            && !self.partition.are_gaps_confirmed()
-            && self.view.has_peers(self.partition.number)
+            && self.view.may_peer_fill_gap(&self.partition)
     }
 
     /// The position up to which the log can be released, if there is a new one.

@@ -1,15 +1,16 @@
 //! The view of one partition: the state that its indexer shares with searches, backups and other replicas.
 
+mod query;
 pub(crate) mod report;
 mod sender;
+mod snapshots;
 pub(crate) mod sources;
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use rusqlite::Connection;
 use skep_env::watch;
 use skep_protocol::PartitionId;
 use tokio::sync::oneshot;
@@ -17,19 +18,15 @@ use tokio::time::Instant;
 
 use self::report::{Phase, Progress, Report};
 use self::sender::SnapshotSender;
+use self::snapshots::Held;
 use self::sources::Sources;
 use crate::batch::changes::Changes;
 use crate::batch::{Batch, Watermark};
 use crate::database::Database;
 use crate::error::{ErasureError, ViewError};
-use crate::files::snapshot::Snapshot;
-use crate::limits::{
-    SEARCH_TIME_MAX, SEARCHED_LATELY, SNAPSHOT_KEPT, STALL_TIMEOUT, WAL_BYTES_KEPT,
-};
-use crate::request::{Copying, ViewQuery, ViewRequest, ViewResponse};
+use crate::limits::{SEARCHED_LATELY, STALL_TIMEOUT};
+use crate::request::ViewResponse;
 use crate::schema::coverage::{Coverage, Gap, Inventory};
-use crate::search::caller::Caller;
-use crate::search::{self, analytics, count, documents};
 
 /// An open database with its position, coverage and pending requests.
 #[derive(Debug, Default)]
@@ -78,14 +75,6 @@ pub(crate) struct Partition {
 
 /// Receives the result of an erasure.
 pub(crate) type ErasureReply = oneshot::Sender<Result<(), ErasureError>>;
-
-/// A snapshot as of a checkpoint, until the backup takes it.
-#[derive(Debug)]
-struct Held {
-    position: u64,
-    since: Instant,
-    snapshot: Result<Snapshot, ViewError>,
-}
 
 impl Partition {
     pub(crate) fn new(number: PartitionId, database: Database) -> Result<Self, ViewError> {
@@ -141,7 +130,7 @@ impl Partition {
         Ok(coverage.with_gap(Gap { after, last }))
     }
 
-    /// The response to [`ViewQuery::Inventory`].
+    /// The response to [`crate::request::ViewQuery::Inventory`].
     pub(crate) fn inventory(&self) -> ViewResponse {
         // First the position: a gap is recorded before the position passes it.
         let written = *self.written.borrow();
@@ -172,11 +161,6 @@ impl Partition {
     /// Every other replica has confirmed that it cannot fill these gaps.
     pub(crate) fn confirm_gaps(&self, gaps: Vec<Gap>) {
         *self.shared_gaps.lock() = gaps;
-    }
-
-    /// Whether it has gaps that a replica which has not responded yet may be able to fill.
-    pub(crate) fn has_unconfirmed_gaps(&self) -> bool {
-        !self.are_gaps_confirmed() && !self.is_outdone()
     }
 
     /// Whether no other replica can fill any of its gaps.
@@ -225,50 +209,6 @@ impl Partition {
         note(&mut self.progress.lock());
     }
 
-    /// Writes the batch that ends with a checkpoint, and keeps a snapshot for its backup.
-    pub(crate) fn write_and_hold(
-        &self,
-        batch: &Batch,
-        written: Watermark,
-    ) -> Result<(), ViewError> {
-        let mut held = self.held.lock();
-        *held = None;
-        self.write(batch, written)?;
-        let snapshot = self.database.snapshot();
-        *held = Some(Held { position: written.position, since: Instant::now(), snapshot });
-        Ok(())
-    }
-
-    /// Takes the snapshot as of a checkpoint; `None` while the view has not reached its position.
-    pub(crate) fn take_snapshot(
-        &self,
-        checkpoint: u64,
-        position: u64,
-    ) -> Option<Result<Snapshot, ViewError>> {
-        let mut held = self.held.lock();
-        if self.is_closed() || self.position() < position {
-            return None;
-        }
-        // Replicas that all evict are never equal, and their backups must not fail for that.
-        let coverage = self.coverage();
-        let has_only_evicted = coverage.gaps.is_empty() && coverage.evicted_ms.is_some();
-        Some(match held.take_if(|held| held.position == position) {
-            _ if self.is_outdone() && !has_only_evicted => Err(ViewError::Incomplete(self.number)),
-            Some(held) => held.snapshot,
-            None => Err(ViewError::NoSnapshot { partition: self.number, checkpoint }),
-        })
-    }
-
-    /// Drops snapshots that nobody takes, because the WAL grows while they exist. A follower needs its snapshot only if it
-    /// becomes the leader during the backup, so it keeps it only while that is cheap, and no erasure needs the WAL emptied.
-    pub(crate) fn release_snapshots(&self, is_leader: bool, is_erasing: bool) {
-        self.held.lock().take_if(|held| {
-            held.since.elapsed() > SNAPSHOT_KEPT
-                || (!is_leader && (is_erasing || self.database.wal_bytes() > WAL_BYTES_KEPT))
-        });
-        self.sender.release_expired();
-    }
-
     /// Whether the log has an unfilled gap after the written position.
     pub(crate) fn has_gap(&self) -> bool {
         *self.has_gap.borrow()
@@ -277,34 +217,6 @@ impl Partition {
     /// Sets [`Self::has_gap`].
     pub(crate) fn note_gap(&self, has_gap: bool) {
         self.has_gap.send_replace(has_gap);
-    }
-
-    /// A chunk of a snapshot, for a replica that needs the history up to `position`.
-    pub(crate) fn copy(
-        self: &Arc<Self>,
-        copying: Copying,
-        position: u64,
-    ) -> Result<ViewResponse, ViewError> {
-        if self.has_gap() {
-            return Err(ViewError::NoHistory);
-        }
-        match *self.written.borrow() {
-            Some(has) if has >= position => {}
-            Some(has) => {
-                return Err(ViewError::Behind { partition: self.number, has, wanted: position });
-            }
-            None => return Err(ViewError::NoHistory),
-        }
-        let partition = self.clone();
-        let copied = self.sender.piece(copying, position, move || partition.snapshot_to_send())?;
-        Ok(ViewResponse { copied: Some(copied), ..ViewResponse::default() })
-    }
-
-    /// A snapshot, and a position that it includes.
-    fn snapshot_to_send(&self) -> Result<(Snapshot, u64), ViewError> {
-        let position = self.database.written()?.position;
-        let snapshot = self.database.snapshot()?;
-        if self.is_closed() { Err(ViewError::Closed) } else { Ok((snapshot, position)) }
     }
 
     /// Registers a search, and returns the position that it must see: the commit position at the first search, or that of a
@@ -399,59 +311,6 @@ impl Partition {
             }),
         }
     }
-
-    /// Runs a query. It blocks the thread.
-    pub(crate) fn execute(
-        &self,
-        request: &ViewRequest,
-        steps: Option<Arc<AtomicU64>>,
-    ) -> Result<ViewResponse, ViewError> {
-        let position = self.position();
-        let query = request.question.as_ref();
-        let time_limit = query.map_or(SEARCH_TIME_MAX, ViewQuery::time_limit);
-        let response = self
-            .database
-            .read_counting(time_limit, steps, |connection| self.run(connection, query, None));
-        if self.is_closed() || self.database.is_damaged() || self.written.borrow().is_none() {
-            return Err(ViewError::Seeding(self.number));
-        }
-        if self.is_outdone() && request.question.as_ref().is_some_and(ViewQuery::is_search) {
-            return Err(ViewError::Incomplete(self.number));
-        }
-        let is_incomplete = !self.coverage.lock().is_complete();
-        response.map(|response| ViewResponse {
-            position: position.max(response.position),
-            is_incomplete,
-            ..response
-        })
-    }
-
-    fn run(
-        &self,
-        connection: &Connection,
-        query: Option<&ViewQuery>,
-        caller: Option<&Caller<'_>>,
-    ) -> Result<ViewResponse, ViewError> {
-        match query.filter(|it| caller.is_none() || it.access().is_some()) {
-            Some(ViewQuery::Search(query)) => search::run(connection, query, caller),
-            Some(ViewQuery::File(query)) => search::file(connection, query, caller),
-            Some(ViewQuery::Count(query)) => count::run(connection, query, caller),
-            Some(ViewQuery::Keys(query)) => count::keys(connection, query, caller),
-            Some(ViewQuery::Analytics(query)) => analytics::run(connection, query, caller),
-            Some(ViewQuery::Restricted(request)) => {
-                let caller = Caller::new(request, self.database.catalog.get(connection)?);
-                self.run(connection, request.question.as_ref(), Some(&caller))
-            }
-            Some(ViewQuery::Changes(position)) => {
-                let changed = self.changes.since(*position, connection)?;
-                Ok(ViewResponse { changed: Some(changed), ..ViewResponse::default() })
-            }
-            Some(ViewQuery::Documents(query)) => documents::run(connection, query),
-            Some(ViewQuery::Usage(minute)) => count::usage(connection, *minute),
-            // These do not read the database.
-            Some(ViewQuery::Copy(_) | ViewQuery::Inventory(())) | None => Err(ViewError::Unknown),
-        }
-    }
 }
 
 /// The position up to which a database is searchable.
@@ -472,19 +331,6 @@ mod tests {
         let written = Watermark { next_entry: 1, position: 5, is_seeding: false };
         partition.write(&Batch::default(), written).unwrap();
         assert!(!partition.is_awaited());
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn only_a_follower_drops_the_snapshot_for_a_backup_for_an_erasure() {
-        let folder = tempfile::tempdir().unwrap();
-        let database = Database::open(&folder.path().join("view.sqlite")).unwrap();
-        let partition = Partition::new(1, database).unwrap();
-        let written = Watermark { next_entry: 1, position: 5, is_seeding: false };
-        partition.write_and_hold(&Batch::default(), written).unwrap();
-        for (is_leader, is_erasing) in [(true, true), (false, false), (false, true)] {
-            partition.release_snapshots(is_leader, is_erasing);
-            assert_eq!(partition.database.erase_wal().unwrap(), !is_leader && is_erasing);
-        }
     }
 
     #[tokio::test(start_paused = true)]

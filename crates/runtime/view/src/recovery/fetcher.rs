@@ -81,6 +81,9 @@ impl Fetcher<'_> {
 
     /// Fetches from one replica, after waiting for it to reach the position.
     pub(crate) async fn fetch_when_ready(&self, node: u32) -> Result<Replacement, FetchError> {
+        if skep_env::simulation::fails("view.repair") {
+            return Err(FetchError::Unavailable);
+        }
         let begun = Instant::now();
         loop {
             let response = self.query(node, ViewQuery::Inventory(())).await?;

@@ -90,9 +90,12 @@ async fn replay_deletions(
         }
         // Only these are idempotent: the database may have some of the entries.
         let Batch { deleted, deleted_evaluations, deleted_definitions, .. } = batch;
-        let deletions =
-            Batch { deleted, deleted_evaluations, deleted_definitions, ..Batch::default() };
-        partition.write(&deletions, IN_PROGRESS)?;
+        if !(deleted.is_empty() && deleted_evaluations.is_empty() && deleted_definitions.is_empty())
+        {
+            let deletions =
+                Batch { deleted, deleted_evaluations, deleted_definitions, ..Batch::default() };
+            partition.write(&deletions, IN_PROGRESS)?;
+        }
         tokio::task::yield_now().await;
     }
     Ok(true)

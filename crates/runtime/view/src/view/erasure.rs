@@ -43,7 +43,7 @@ impl View {
     /// Fails while another replica may fill a gap, which can have deletions and references to documents.
     pub(super) fn check_gaps_confirmed(&self, partition: &Partition) -> Result<(), ViewError> {
         match partition.number {
-            number if partition.are_gaps_confirmed() || !self.has_peers(number) => Ok(()),
+            _ if !self.may_peer_fill_gap(partition) => Ok(()),
             number if partition.is_outdone() => Err(ViewError::Incomplete(number)),
             number => Err(ViewError::Unconfirmed(number)),
         }

@@ -172,7 +172,8 @@ impl View {
     pub fn is_overloaded(&self, number: PartitionId, committed: u64) -> bool {
         let partitions = self.0.partitions.lock();
         let Some(PartitionState::Open(partition)) = partitions.get(&number) else { return false };
-        let share = (BACKLOG_BYTES_MAX / partitions.len() as u64).max(BACKLOG_SHARE_BYTES_MIN);
+        let total = skep_env::knob!(BACKLOG_BYTES_MAX);
+        let share = (total / partitions.len() as u64).max(BACKLOG_SHARE_BYTES_MIN).min(total);
         partition.unread_bytes(committed).is_some_and(|bytes| bytes > share)
     }
 
@@ -258,7 +259,8 @@ impl View {
         let (mut has, mut since) = (0, Instant::now());
         loop {
             let error = match self.partition(number) {
-                Ok(partition) if self.has_peers(number) && partition.has_unconfirmed_gaps() => {
+                // `take_snapshot` decides on an outdone view.
+                Ok(partition) if self.may_peer_fill_gap(&partition) && !partition.is_outdone() => {
                     ViewError::Unconfirmed(number)
                 }
                 Ok(partition) => {
@@ -281,6 +283,11 @@ impl View {
             }
             tokio::time::sleep(SNAPSHOT_POLL_PAUSE).await;
         }
+    }
+
+    /// Whether it has a gap that another replica may be able to fill.
+    pub(crate) fn may_peer_fill_gap(&self, partition: &Partition) -> bool {
+        !partition.are_gaps_confirmed() && self.has_peers(partition.number)
     }
 
     pub(crate) fn has_peers(&self, number: PartitionId) -> bool {
