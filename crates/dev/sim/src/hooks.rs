@@ -12,6 +12,9 @@ use crate::node_id::NodeId;
 use crate::probe::{Hit, Probe};
 use crate::world::acting_node;
 
+/// Fails the repair of a view from another replica.
+pub(crate) const REPAIR_FAILPOINT: &str = "view.repair";
+
 /// Runs inside the node that hit a probe, so it must not spawn tasks. `Break` unsubscribes.
 type Listener = Box<dyn FnMut(Hit) -> ControlFlow<()>>;
 
@@ -76,9 +79,9 @@ impl Hooks {
         self.failures.borrow_mut().insert((node.0, failpoint), operations);
     }
 
-    /// Disarms all failpoints.
+    /// Disarms the failpoints, except that of repairs: most of them begin only now.
     pub(crate) fn heal(&self) {
-        self.failures.take();
+        self.failures.borrow_mut().retain(|(_, name), _| *name == REPAIR_FAILPOINT);
     }
 
     /// Drops all listeners: they may own the world that owns them.

@@ -76,13 +76,14 @@ impl<F: FnMut(&Scenario) -> bool> Search<F> {
 
     /// Turns off the features that the failure does not need.
     fn plainer(&mut self) {
-        let steps: [fn(&mut Scenario); 7] = [
+        let steps: [fn(&mut Scenario); 8] = [
             |it| it.shape.view = false,
             |it| it.shape.export = false,
             |it| it.burst = None,
             |it| it.tuning.latency = Latency::default(),
             |it| it.tuning.checkpoint_interval_ms = None,
             |it| it.tuning.memory_bytes = None,
+            |it| it.tuning.failed_repairs = 0,
             |it| it.tuning.retention_ms = None,
         ];
         for step in steps {

@@ -69,7 +69,7 @@ impl Lost {
 const CLIENTS: u32 = 1_000;
 
 /// How long a caller waits for an operator's request.
-const MANAGE_TIMEOUT: Duration = Duration::from_secs(20);
+pub(crate) const MANAGE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How much longer than its own limit a call may take before its caller gives it up.
 const PATIENCE: Duration = Duration::from_millis(500);

@@ -22,6 +22,7 @@ use crate::fault::{
     settled_replication_factor,
 };
 use crate::history::ReplyCounts;
+use crate::hooks::REPAIR_FAILPOINT;
 use crate::life::Crash;
 use crate::net::Link;
 use crate::probe::Probe;
@@ -253,6 +254,9 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     world.hooks().set_knobs(scenario.tuning.knobs.clone());
     let alarms = watch_divergence(world);
     let cluster = SimCluster::new(world, config_of(scenario));
+    for node in cluster.nodes() {
+        world.hooks().fail(node, REPAIR_FAILPOINT, 0..scenario.tuning.failed_repairs);
+    }
     let seeds = world.seeds().part("run");
     let run = Run::new(cluster, scenario, seeds, Recorder::default(), Sink::default());
     let mut tasks = Tasks::default();
@@ -434,6 +438,9 @@ impl<'a> Run<'a> {
         let mut left = self.outages.refusals();
         let mut replication_factor = self.cluster.config().replication_factor;
         let scales = self.scenario.faults.iter().any(|planned| planned.fault.scales());
+        if scales && self.outages.has_open_request() {
+            left.push("a management request has no response".to_owned());
+        }
         if scales || self.scenario.disaster.is_some() {
             match settled_replication_factor(&self.cluster).await {
                 Ok(factor) => replication_factor = factor,

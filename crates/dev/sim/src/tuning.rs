@@ -54,6 +54,7 @@ pub(crate) const KNOBS: &[(&str, &[u64])] = &[
     ("ACKNOWLEDGE_PAUSE", &[100, 300, 1_000]),
     ("ROWS_WAITING_MAX", &[8, 64]),
     ("ROWS_DEFERRED_MIN", &[1, 4]),
+    ("BACKLOG_BYTES_MAX", &[1_024, 65_536]),
     // Whole pages only.
     ("COPY_PIECE_BYTES", &[32_768, 131_072]),
     ("COPY_PAUSE", &[20, 2_000, 3_000]),
@@ -93,6 +94,8 @@ pub struct Tuning {
     pub retention_ms: Option<u64>,
     /// The time in which deleted data has to leave a broker's files, in milliseconds.
     pub erase_within_ms: Option<u64>,
+    /// How many repairs of a view fail on each broker, before one may succeed.
+    pub failed_repairs: u64,
     /// Latencies during the fault phase.
     pub latency: Latency,
 }
@@ -151,6 +154,7 @@ impl Tuning {
             retention_ms: chance
                 .percent(RETENTION_PERCENT)
                 .then(|| chance.pick(&[500, 2_000, 6_000, 15_000])),
+            failed_repairs: seeds.part("repairs").chance().pick(&[0, 1, 2]),
             erase_within_ms: seeds.part("erasure").chance().pick(&[
                 None,
                 None,

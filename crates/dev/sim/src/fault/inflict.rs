@@ -147,7 +147,7 @@ pub(crate) async fn inflict(injector: &Injector, planned: Planned) {
                 tokio::time::sleep(lasting).await;
             }
             if let Some(request) = request_of(&fault) {
-                manage(cluster, request).await;
+                manage(cluster, outages, request).await;
             }
         }
     }

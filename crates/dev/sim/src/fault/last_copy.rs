@@ -1,11 +1,11 @@
 //! Keeps a fault from destroying the last complete copy of a history, which nothing could bring back (ADR 42).
 
 use skep_protocol::PartitionId;
-use skep_view::Phase;
+use skep_view::{Phase, database_name};
 
 use crate::cluster::{NodeId, SimCluster};
 
-/// Whether all other brokers still have to fetch the history of some partition.
+/// Whether all other replicas of some partition still have to fetch its history.
 pub(super) fn has_last_copy(cluster: &SimCluster, id: NodeId) -> bool {
     let unfetched = cluster.world().hooks().unfetched();
     let lacks = |peer: NodeId, partition: PartitionId| {
@@ -15,7 +15,8 @@ pub(super) fn has_last_copy(cluster: &SimCluster, id: NodeId) -> bool {
             .iter()
             .filter(|it| it.partition == partition)
             .any(|it| matches!(it.phase, Phase::Searchable(_)) && !it.progress.is_incomplete);
-        unfetched.contains(&(peer, partition)) && !is_complete
+        let has_replica = || cluster.node(peer).view.copy().contains_key(&database_name(partition));
+        !is_complete && (unfetched.contains(&(peer, partition)) || !has_replica())
     };
     let peers = || cluster.brokers().into_iter().filter(move |peer| *peer != id);
     let mut partitions =

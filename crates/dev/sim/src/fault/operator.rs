@@ -10,9 +10,11 @@ use skep_broker_api::PartitionHealth;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use super::last_copy::has_last_copy;
 use crate::check::Violation;
 use crate::cluster::{NodeId, SimCluster};
 use crate::life::Crash;
+use crate::port::MANAGE_TIMEOUT;
 
 /// How often the operator looks, and how long it leaves a node alone that could not start.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
@@ -33,6 +35,8 @@ struct Known {
     refusals: BTreeMap<NodeId, String>,
     /// Replicas whose state did not fit their log. Their restart hides that from the checkers.
     failed_replays: Vec<Violation>,
+    /// The deadlines of management requests without a response.
+    open_requests: Vec<Instant>,
 }
 
 impl Outages {
@@ -62,6 +66,20 @@ impl Outages {
     /// The replicas that had to be restarted because their state did not fit their log.
     pub(crate) fn failed_replays(&self) -> Vec<Violation> {
         self.0.borrow().failed_replays.clone()
+    }
+
+    /// Awaits a management request. If the end of the fault phase drops it, a broker may still carry it out.
+    pub(super) async fn track<T>(&self, request: impl Future<Output = T>) -> T {
+        let deadline = Instant::now() + MANAGE_TIMEOUT;
+        self.0.borrow_mut().open_requests.push(deadline);
+        let response = request.await;
+        self.0.borrow_mut().open_requests.extract_if(.., |it| *it == deadline).next();
+        response
+    }
+
+    /// Whether a request may still start a cluster change.
+    pub(crate) fn has_open_request(&self) -> bool {
+        self.0.borrow().open_requests.iter().any(|deadline| Instant::now() < *deadline)
     }
 
     /// No outage lasts any longer.
@@ -128,7 +146,10 @@ impl Operator {
         let mut known = self.outages.0.borrow_mut();
         if known.damaged.contains(&node) {
             drop(known);
-            self.cluster.wipe(node);
+            // A bit flip is found only later, when the disk may have the last copy.
+            if !(has_last_copy(&self.cluster, node) && self.cluster.disk(node).revert_flips()) {
+                self.cluster.wipe(node);
+            }
         } else {
             known.refusals.insert(node, reason);
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use skep_broker_api::{BrokerSelection, ManageRequest, RefusalKind, TopologyChange};
 
-use super::Fault;
+use super::{Fault, Outages};
 use crate::cluster::SimCluster;
 
 /// Attempts of one request, and the pause between two of them.
@@ -36,11 +36,11 @@ pub(super) fn request_of(fault: &Fault) -> Option<ManageRequest> {
 }
 
 /// Sends a request to each running broker in turn, until one accepts it or the attempts are used up.
-pub(super) async fn manage(cluster: &SimCluster, request: ManageRequest) {
+pub(super) async fn manage(cluster: &SimCluster, outages: &Outages, request: ManageRequest) {
     for _ in 0..ATTEMPTS_MAX {
         for node in cluster.brokers() {
             if cluster.broker(node).is_some()
-                && cluster.port(node).manage(request.clone()).await.is_ok()
+                && outages.track(cluster.port(node).manage(request.clone())).await.is_ok()
             {
                 return;
             }

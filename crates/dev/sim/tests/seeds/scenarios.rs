@@ -241,3 +241,8 @@ fn a_late_replica_joins_while_the_only_view_is_stopped() {
 fn the_power_fails_after_a_failed_checkpoint_of_a_view() {
     holds("the-power-fails-after-a-failed-checkpoint-of-a-view");
 }
+
+#[test]
+fn a_change_is_accepted_after_the_fault_phase() {
+    holds("a-change-is-accepted-after-the-fault-phase");
+}
