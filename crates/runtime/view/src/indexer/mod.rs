@@ -141,6 +141,11 @@ impl<'a> Indexer<'a> {
             }
             let request = self.partition.erasure.lock().take();
             request.map_or(Ok(()), |reply| self.begin_erasure(reply))?;
+            if self.partition.is_flush_requested.swap(false, Ordering::SeqCst)
+                && self.acknowledged.1 != self.place
+            {
+                self.acknowledge()?;
+            }
             let pause = if self.is_deferred { WRITE_PAUSE_DEFERRED } else { knob!(WRITE_PAUSE) };
             let write_at = self.since.map_or_else(never, |since| since + pause);
             let acknowledge_at = match self.acknowledged {

@@ -71,6 +71,8 @@ pub(crate) struct Partition {
     pub(crate) changes: Changes,
     /// A request for an erasure, until the indexer takes it.
     pub(crate) erasure: Mutex<Option<ErasureReply>>,
+    /// The indexer is to acknowledge the log without its usual pause.
+    pub(crate) is_flush_requested: AtomicBool,
 }
 
 /// Receives the result of an erasure.
@@ -280,6 +282,11 @@ impl Partition {
         *self.erasure.lock() = Some(reply);
         self.wanted.send_if_modified(|_| true);
         result
+    }
+
+    pub(crate) fn request_flush(&self) {
+        self.is_flush_requested.store(true, Ordering::SeqCst);
+        self.wanted.send_if_modified(|_| true);
     }
 
     /// Waits until the view is searchable up to a position.

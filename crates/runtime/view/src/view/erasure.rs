@@ -40,6 +40,13 @@ impl View {
         }
     }
 
+    /// Asks an open view to make durable what it has read, so that this log can be compacted.
+    pub fn request_flush(&self, number: PartitionId) {
+        if let Ok(partition) = self.partition(number) {
+            partition.request_flush();
+        }
+    }
+
     /// Fails while another replica may fill a gap, which can have deletions and references to documents.
     pub(super) fn check_gaps_confirmed(&self, partition: &Partition) -> Result<(), ViewError> {
         match partition.number {

@@ -283,6 +283,19 @@ async fn a_full_disk_evicts_only_by_policy_and_never_for_temporary_files_or_held
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_requested_flush_acknowledges_the_log_without_the_pause() {
+    let (log, folder) = (Log::new(), tempfile::tempdir().unwrap());
+    let work = Work::on(DatabaseLocation::Folder(folder.path().to_owned()), &log).await;
+    let position = log.commit(0, begun(100, 0));
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    assert_eq!(log.acknowledged().position, 0);
+    work.view.request_flush(1);
+    tokio::time::sleep(Duration::from_millis(1)).await;
+    assert_eq!(log.acknowledged().position, position);
+    work.end().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_record_from_the_future_does_not_expire_later_history() {
     let (log, folder) = (Log::new(), tempfile::tempdir().unwrap());
     log.commit(90 * DAY_MS, begun(100, 0));

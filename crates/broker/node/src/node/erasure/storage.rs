@@ -74,13 +74,14 @@ impl Pass {
     /// after that position.
     async fn compact(&mut self, mut ends: Marks) -> Result<(), Obstacle> {
         for _ in 0..ERASURE_WAIT_POLLS {
-            let registry = self.node()?.registry.clone();
+            let (registry, view) = self.node().map(|it| (it.registry.clone(), it.view.clone()))?;
             ends.retain(|id, end| {
                 let Some(replica) = registry.get(*id) else { return false };
                 let is_done = replica
                     .raft()
                     .is_some_and(|it| matches!(it.has_batch_before(*end, is_relevant), Ok(false)));
                 if !is_done {
+                    view.iter().for_each(|it| it.request_flush(*id));
                     replica.inbox.control(ControlMessage::Compact(*end));
                 }
                 !is_done
