@@ -60,18 +60,24 @@ pub(crate) fn has_room(free_bytes: u64, copy_bytes: u64) -> bool {
     free_bytes >= copy_bytes.saturating_add(SPACE_LOW_BYTES)
 }
 
-/// The files that belong to partitions.
-pub(crate) fn list(folder: &Path) -> impl Iterator<Item = (PartitionId, PathBuf)> {
-    OsDisk.list(folder).unwrap_or_default().into_iter().filter_map(|name| {
+/// The files that belong to partitions; none if the folder is missing.
+pub(crate) fn list(folder: &Path) -> Result<Vec<(PartitionId, PathBuf)>, ViewError> {
+    let names = match OsDisk.list(folder) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+        names => names.map_err(ViewError::disk(folder))?,
+    };
+    let parse = |name: &String| {
         let (number, _) = name.strip_prefix("partition-")?.split_once(".sqlite")?;
-        Some((number.parse().ok()?, folder.join(&name)))
-    })
+        Some((number.parse().ok()?, folder.join(name)))
+    };
+    Ok(names.iter().filter_map(parse).collect())
 }
 
-/// Bytes of WAL files, temporary copies and databases that were set aside.
+/// Estimated bytes of WAL files, temporary copies and databases that were set aside.
 pub(crate) fn overhead_bytes(folder: &Path) -> u64 {
-    let others = list(folder).filter(|(number, path)| !path.ends_with(database_name(*number)));
-    others.map(|(_, path)| size(&path)).sum()
+    let files = list(folder).unwrap_or_default();
+    let others = files.iter().filter(|(number, path)| !path.ends_with(database_name(*number)));
+    others.map(|(_, path)| size(path)).sum()
 }
 
 fn unless_missing(done: io::Result<()>, path: &Path) -> Result<(), ViewError> {

@@ -146,19 +146,26 @@ impl View {
     }
 
     /// The partitions that have files here, possibly repeated.
-    pub fn stored_partitions(&self) -> impl Iterator<Item = PartitionId> {
-        self.folder().into_iter().flat_map(files::list).map(|(number, _)| number)
+    ///
+    /// # Errors
+    /// When the folder cannot be listed.
+    pub fn stored_partitions(&self) -> Result<Vec<PartitionId>, ViewError> {
+        Ok(self.files()?.into_iter().map(|(number, _)| number).collect())
+    }
+
+    fn files(&self) -> Result<Vec<(PartitionId, PathBuf)>, ViewError> {
+        self.folder().map_or(Ok(Vec::new()), files::list)
     }
 
     /// Removes all files of the partitions whose replica has left this node, also those that were set aside.
     ///
     /// # Errors
-    /// When a file cannot be removed.
+    /// When the folder cannot be listed, or a file cannot be removed.
     pub fn remove(&self, has_left: impl Fn(PartitionId) -> bool) -> Result<(), ViewError> {
         for report in self.reports().iter().filter(|it| has_left(it.partition)) {
             self.set_state(report.partition, None);
         }
-        let all = self.folder().into_iter().flat_map(files::list);
+        let all = self.files()?.into_iter();
         all.filter(|(number, _)| has_left(*number)).try_for_each(|(_, path)| files::remove(&path))
     }
 }

@@ -161,6 +161,17 @@ async fn a_database_is_set_aside_and_fetched_or_removed_with_all_its_files() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_folder_that_cannot_be_listed_is_not_empty() {
+    let parent = tempfile::tempdir().unwrap();
+    let folder = parent.path().join("view");
+    let view = View::new(DatabaseLocation::Folder(folder.clone()));
+    assert!(view.stored_partitions().unwrap().is_empty());
+    std::fs::write(&folder, "").unwrap();
+    assert!(view.stored_partitions().is_err());
+    assert!(view.remove(|_| true).is_err());
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_unrecorded_gap_of_an_earlier_release_is_found_by_its_counts() {
     let hole =
         "DELETE FROM process_instance WHERE key = 200; UPDATE usage SET count = 1 WHERE kind = 0";

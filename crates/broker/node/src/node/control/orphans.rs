@@ -74,8 +74,9 @@ impl NodeState {
         let _exclusive = self.control.replica_changes.lock().await;
         let parts = self.parts().map_err(failed)?;
         parts.data.resume_removals().map_err(failed)?;
-        let views = self.view.iter().flat_map(View::stored_partitions);
-        let mut stored: Stopped = views.map(|id| (id, false)).collect();
+        let views = self.view.as_ref().map_or(Ok(Vec::new()), View::stored_partitions);
+        let mut stored: Stopped =
+            views.map_err(failed)?.into_iter().map(|id| (id, false)).collect();
         stored
             .extend(parts.data.stored_replicas().map_err(failed)?.into_iter().map(|id| (id, true)));
         Ok(stored)
