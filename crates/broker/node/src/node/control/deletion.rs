@@ -56,7 +56,9 @@ impl NodeState {
         let replicas = self.replicas.lock();
         let Some(replicas) = replicas.as_ref() else { return Ok(()) };
         let (view, node) = (self.view.as_ref(), replicas.parts.config.node_id);
-        let keep = |config: &Arc<ClusterConfig>| keep_given_up(view, config, partition, node);
+        let keep = |config: &Arc<ClusterConfig>| {
+            keep_given_up(view, config, partition, node, deletion.has_data)
+        };
         let kept = deletion.removed_by.as_ref().map_or(Ok(()), keep);
         if kept.is_ok() {
             deletion.removed_by = None;
@@ -92,14 +94,17 @@ fn keep_given_up(
     config: &ClusterConfig,
     partition: PartitionId,
     node: u32,
+    has_data: bool,
 ) -> Result<(), ViewError> {
     let Some(given_up) = config.given_up_with(partition, node) else { return Ok(()) };
-    tracing::error!(
-        partition,
-        change = given_up.change_id,
-        reason = given_up.reason,
-        "this replica was removed by force; deleting its state and its log, with any unexported records"
-    );
+    if has_data {
+        tracing::error!(
+            partition,
+            change = given_up.change_id,
+            reason = given_up.reason,
+            "this replica was removed by force; deleting its state and its log, with any unexported records"
+        );
+    }
     if let Some(path) = view.map_or(Ok(None), |it| it.keep_removed(partition))? {
         tracing::error!(
             partition,
