@@ -26,6 +26,7 @@ pub mod disk;
 pub mod evidence;
 mod export;
 pub mod fault;
+mod healing;
 mod hooks;
 mod life;
 pub mod minimise;

@@ -15,7 +15,7 @@ pub(super) fn has_last_copy(cluster: &SimCluster, id: NodeId) -> bool {
             .iter()
             .filter(|it| it.partition == partition)
             .any(|it| matches!(it.phase, Phase::Searchable(_)) && !it.progress.is_incomplete);
-        let has_replica = || cluster.node(peer).view.copy().contains_key(&database_name(partition));
+        let has_replica = || cluster.node(peer).view.contains(&database_name(partition));
         !is_complete && (unfetched.contains(&(peer, partition)) || !has_replica())
     };
     let peers = || cluster.brokers().into_iter().filter(move |peer| *peer != id);
