@@ -10,9 +10,11 @@ use std::time::Duration;
 
 use skep_broker_api::{DeadLetterAction, DeadLetterRequest, ManageRequest};
 use skep_exporter::{Argument, Arguments, Kind, Wish, build};
-use skep_protocol::Key;
+use skep_feed::RunsOn;
+use skep_protocol::{Key, Payload, ReaderIntent, Record};
 use tokio::runtime::Handle;
 
+use crate::noting::Noting;
 use crate::readers::leader;
 use crate::support::*;
 
@@ -62,6 +64,27 @@ async fn the_next_leader_exports_what_the_last_one_did_not() {
             cluster.start_broker(first).await;
         }
     }
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_disabled_exporter_releases_the_log_of_an_idle_partition() {
+    let exporter =
+        build("idle", Kind::Pull, "8.9.0", &mut Arguments::default(), &Handle::current()).unwrap();
+    exporter.control.want(Wish { paused: true, ..Wish::default() });
+    let log = Noting::on(RunsOn::Replicas);
+    let cluster = TestCluster::start_read_by(3, vec![exporter.reader, Arc::new(log.clone())]).await;
+    cluster.deploy().await;
+    let first = leader(&cluster.gateway.topology()).unwrap();
+    let end = cluster.brokers[&first].inspect(1).await.unwrap().position;
+    exporter.control.want(Wish { disabled: true, ..Wish::default() });
+    let is_release = |record: &Record| matches!(&record.payload, Payload::Reader(ReaderIntent::Acknowledged, row) if row.position >= end);
+    let released = async {
+        while !log.records(1).iter().any(is_release) {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(TIMEOUT, released).await.unwrap();
     cluster.stop().await;
 }
 

@@ -97,23 +97,39 @@ pub(crate) struct Cursor {
 }
 
 /// What the cursor has delivered to its reader.
-#[derive(Default)]
 pub(super) struct Delivered {
     /// The reader was told to stop.
     pub(super) is_stopped: AtomicBool,
-    /// The index after the last delivered entry that holds more than reader positions.
+    /// The index after the last entry that was delivered or skipped.
+    until: AtomicU64,
+    /// The index after the last of those that may hold more than reader positions.
     pub(super) relevant_until: AtomicU64,
 }
 
 impl Delivered {
+    /// The entries before `start` are relevant: it may have read them in an earlier term, without replicating that.
+    pub(super) fn starting_at(start: Place) -> Self {
+        Self {
+            is_stopped: false.into(),
+            until: start.next.into(),
+            relevant_until: start.next.into(),
+        }
+    }
+
     fn note(&self, news: &News) {
-        let relevant_until = match news {
-            News::Entries(entries) => {
-                entries.iter().rfind(|entry| is_relevant(&entry.batch)).map(Entry::end)
-            }
-            News::Gap(place) => Some(*place),
+        let entries = match news {
+            News::Entries(entries) => entries,
+            News::Gap(place) => return self.skip_to(*place),
         };
-        if let Some(place) = relevant_until {
+        let end = |entry: Option<&Entry>| entry.map_or(0, |it| it.end().next);
+        let relevant = entries.iter().rfind(|entry| is_relevant(&entry.batch));
+        self.until.fetch_max(end(entries.last()), Ordering::Relaxed);
+        self.relevant_until.fetch_max(end(relevant), Ordering::Relaxed);
+    }
+
+    /// Counts the undelivered entries before `place` as relevant. A disabled exporter acknowledges its backlog unread.
+    fn skip_to(&self, place: Place) {
+        if self.until.fetch_max(place.next, Ordering::Relaxed) < place.next {
             self.relevant_until.store(place.next, Ordering::Relaxed);
         }
     }
@@ -294,6 +310,7 @@ impl Feed for Cursor {
     }
 
     fn acknowledge(&self, place: Place) {
+        self.delivered.skip_to(place);
         self.shared.positions.acknowledge(&self.name, place, None);
     }
 
@@ -306,6 +323,7 @@ impl Feed for Cursor {
     }
 
     fn acknowledge_noting(&self, place: Place, note: Bytes) {
+        self.delivered.skip_to(place);
         self.shared.positions.acknowledge(&self.name, place, Some(note));
     }
 

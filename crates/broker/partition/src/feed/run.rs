@@ -290,9 +290,8 @@ struct LogReaderHandle {
 impl LogReaderHandle {
     async fn run(self) {
         while let Some(leadership) = self.wait_until_runnable().await {
-            // It may have read entries in an earlier term whose position was not replicated.
-            let relevant_until = self.shared.positions.of(self.reader.name()).next.into();
-            let delivered = Arc::new(Delivered { relevant_until, ..Delivered::default() });
+            let start = self.shared.positions.of(self.reader.name());
+            let delivered = Arc::new(Delivered::starting_at(start));
             let values = self.values.lock().clone();
             let mut feed = Box::new(Cursor {
                 shared: self.shared.clone(),
@@ -369,7 +368,6 @@ impl LogReaderHandle {
             // Positions are log entries too. Replicating a position for having read only those would never end.
             let has_read_relevant =
                 delivered.relevant_until.load(Ordering::Relaxed) > replicated.next;
-            // A reader that drops its backlog reads nothing, but records the gap in its note.
             if place > replicated && (has_read_relevant || note != replicated_note) {
                 let value = ReaderRecord {
                     name: name.to_owned(),
