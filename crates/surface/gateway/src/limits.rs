@@ -309,9 +309,9 @@ pub const SEARCH_PAGE_DEFAULT: usize = 100;
 /// Rows of the largest page, how far a page may begin by its number, and how far rows are counted.
 pub const SEARCH_WINDOW_MAX: usize = 10_000;
 
-/// Bytes of the rows of one page, before they are written as JSON; what is behind them is on the next page.
-/// The texts of 10 000 incidents can have hundreds of megabytes.
-pub const SEARCH_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// Bytes of JSON after which a page ends early. 10 000 ordinary rows fit, but the texts of as many incidents can have
+/// hundreds of megabytes.
+pub const SEARCH_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Longest pause between two attempts of a node without authentication to look for users: only a warning depends on it.
 pub const IDENTITY_CHECK_PAUSE_MAX: Duration = Duration::from_secs(10);

@@ -126,7 +126,7 @@ impl Scope {
         let chunks = gather(self.view_partitions(entity, &search.query)?, |partition| {
             let first = Search { order: search.query.order.clone(), ..search.query.filter() };
             let fetch = move |next| self.view_chunk(partition, search.request(next));
-            scan(first, usize::MAX, usize::MAX, fetch)
+            scan(first, fetch)
         })
         .await?;
         Ok(chunks.into_iter().flat_map(|chunk| chunk.rows).map(|row| row.json).collect())
@@ -180,8 +180,7 @@ impl Scope {
 
     async fn view_chunk(&self, partition: PartitionId, request: SearchQuery) -> Result<Chunk> {
         let result = self.read_view(partition, ViewQuery::Search(request)).await?;
-        let bytes = result.rows.iter().map(|row| row.json.len()).sum();
-        Ok(Chunk { rows: result.rows, total: result.total, bytes, truncated: result.is_cut })
+        Ok(Chunk { rows: result.rows, total: result.total, truncated: result.is_cut })
     }
 
     /// The JSON of the row with this key.

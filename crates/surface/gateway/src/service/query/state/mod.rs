@@ -173,7 +173,6 @@ impl Scope {
         Ok(Chunk {
             rows: page.rows.iter().map(|row| keyed(&order, row, json(row))).collect(),
             total: page.total,
-            bytes: page.rows.iter().map(Message::encoded_len).sum(),
             truncated: page.more && page.rows.len() < limit,
         })
     }
