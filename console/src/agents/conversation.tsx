@@ -3,7 +3,7 @@ import { useInfiniteQuery } from "@tanstack/preact-query";
 import { useEffect, useState } from "preact/hooks";
 import { changed } from "../address.ts";
 import { callForText } from "../api/client.ts";
-import { joined } from "../api/paging.ts";
+import { joined, pageAfter } from "../api/paging.ts";
 import { DocumentLinks } from "../documents/link.tsx";
 import { documentsIn } from "../documents/reference.ts";
 import { count, duration, many } from "../format.ts";
@@ -55,8 +55,7 @@ function useHistory({ agentInstanceKey, lastUpdatedDate }: AgentInstance, hasDis
       return readHistory(await callForText("POST", path, { body, signal }));
     },
     initialPageParam: {},
-    getNextPageParam: ({ items, page }): object | undefined =>
-      items.length === PAGE_SIZE ? { after: page.endCursor } : undefined,
+    getNextPageParam: (_, pages): object | undefined => pageAfter(pages, PAGE_SIZE),
     select: ({ pages }) => joined(pages),
     placeholderData: (before) => before,
   });

@@ -16,6 +16,10 @@ export interface Search {
 export const isPartial = ({ items, page }: Found<unknown>): boolean =>
   page.hasMoreTotalItems === true || page.totalItems > items.length;
 
+/** Whether no page follows. A short page is no proof, because the API also limits its bytes. */
+const isLast = ({ items, page }: Found<unknown>, limit: number): boolean =>
+  items.length === 0 || (items.length < limit && !page.endCursor);
+
 interface Options<T> {
   signal?: AbortSignal | undefined;
   /** Stops after this many rows; `isPartial` then holds for the result. */
@@ -37,7 +41,7 @@ export async function searchAll<T>(
     const page = { limit, ...(all && nextPage(all, before.length)) };
     const found: Found<T> = await post(path, { ...search, page }, signal);
     const items = before.concat(found.items);
-    if (found.items.length < limit) return { items, page: { totalItems: items.length } };
+    if (isLast(found, limit)) return { items, page: { totalItems: items.length } };
     all = { items, page: found.page };
   }
   return all;
@@ -81,6 +85,13 @@ export const findFirst = <L extends keyof Rows>(
 const nextPage = ({ page }: Found<unknown>, loaded: number): object =>
   page.endCursor ? { after: page.endCursor } : { from: loaded };
 
+/** The request for the page after these, if there may be one. */
+export function pageAfter(pages: readonly Found<unknown>[], size: number): object | undefined {
+  const [last, all] = [pages.at(-1), joined(pages)];
+  if (last === undefined || isLast(last, size) || !isPartial(all)) return undefined;
+  return nextPage(last, all.items.length);
+}
+
 interface PagedOptions {
   size?: number;
   enabled?: boolean;
@@ -99,10 +110,7 @@ export function usePaged<T>(
     queryFn: ({ pageParam, signal }) =>
       post<Found<T>>(path, { ...search, page: { limit: size, ...pageParam } }, signal),
     initialPageParam: {},
-    getNextPageParam: (last, pages): object | undefined =>
-      last.items.length === size && isPartial(joined(pages))
-        ? nextPage(last, pages.length * size)
-        : undefined,
+    getNextPageParam: (_, pages): object | undefined => pageAfter(pages, size),
     select: ({ pages }) => joined(pages),
     placeholderData: (before) => before,
     ...options,
