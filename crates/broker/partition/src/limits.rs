@@ -274,6 +274,9 @@ pub const PARTITION_STALL_US: u64 = 15_000_000;
 /// How often a partition in a write stall polls its view's backlog, in milliseconds: the node samples it at that interval.
 pub(crate) const VIEW_BACKLOG_POLL_MS: u64 = 10;
 
+/// How often a committed checkpoint polls for the local flush of its log, in milliseconds: about one slow flush.
+pub(crate) const CHECKPOINT_FLUSH_POLL_MS: u64 = 10;
+
 /// How long a write stall delays new work before it rejects it, in microseconds: longer than a large transaction of the
 /// view, and far below the timeouts of clients.
 pub(crate) const WRITE_STALL_US_MAX: u64 = 2_000_000;

@@ -134,6 +134,10 @@ impl Replication for MemoryReplication {
         Ok((from >= first).then(|| state.log.iter().filter(wanted).cloned().collect()))
     }
 
+    fn is_flushed(&self, _: EntryId) -> bool {
+        true
+    }
+
     async fn checkpointed(&self, entry: EntryId, needed: u64) -> Result<(), ReplicationError> {
         let mut state = self.state.lock();
         let is_done = |first: &EntryId| *first <= entry && first.index < needed;

@@ -82,6 +82,9 @@ pub trait Replication: Send + Sync + 'static {
         std::future::ready(Some(Vec::new()))
     }
 
+    /// Whether the local log is durable up to this committed entry. A quorum can commit it before that.
+    fn is_flushed(&self, entry: EntryId) -> bool;
+
     /// Reports a durable checkpoint at `entry`. The log up to it may be purged, except that readers
     /// still need the entries from index `needed` on.
     ///

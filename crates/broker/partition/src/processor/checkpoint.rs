@@ -1,7 +1,7 @@
 //! Checkpoints: changed rows are written to the state store in the background, then the log is compacted.
 //!
-//! A checkpoint is frozen at the end of a round. It is written when that round is committed, not
-//! before: the store must never hold what the log may still lose.
+//! A checkpoint is frozen at the end of a round. It is written when that round is committed and
+//! flushed locally, not before: the store must never hold what the log may still lose (ADR 5).
 
 use std::sync::Arc;
 
@@ -125,6 +125,11 @@ impl Checkpoints {
         matches!(self.state, State::Writing { .. } | State::Superseded)
     }
 
+    /// Whether a committed checkpoint has not been passed to the writer yet.
+    pub(super) fn is_waiting(&self) -> bool {
+        matches!(self.state, State::Frozen { at: Some(_), .. })
+    }
+
     /// Discards the frozen changes, because the engine is being rebuilt.
     pub(super) fn discard_frozen(&mut self) {
         self.state = State::Idle;
@@ -139,7 +144,7 @@ impl Checkpoints {
 }
 
 impl<E: StateMachine, R: Replication> Partition<E, R> {
-    /// Freezes a checkpoint when one is due, and passes it to the writer when its last round is committed.
+    /// Freezes a checkpoint when one is due, and passes it to the writer when its last round is committed and flushed.
     pub(super) async fn advance_checkpoint(&mut self) -> Step {
         if self.needs_rebuild {
             return Ok(());
@@ -158,8 +163,15 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             return Ok(());
         }
         match std::mem::replace(&mut self.checkpoints.state, State::Idle) {
-            State::Frozen { changes, at: Some(at), positions, log_bytes } => {
+            State::Frozen { changes, at: Some(at), positions, log_bytes }
+                if self.parts.replication.is_flushed(at.0) =>
+            {
                 self.write_checkpoint(changes, at, positions, log_bytes, now_us);
+            }
+            // The flush may need the space that compaction frees.
+            frozen @ State::Frozen { .. } if self.stalled.is_some() => {
+                self.checkpoints.state = frozen;
+                self.purge_behind_readers(u64::MAX).await?
             }
             State::Idle if self.is_space_low() || self.is_idle_purge_due(now_us) => {
                 self.purge_behind_readers(u64::MAX).await?
@@ -315,11 +327,12 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         Ok(())
     }
 
-    /// Whether the store has all committed state, or the last write failed and there is no point in waiting.
+    /// Whether the store has all committed state, or a write has failed and there is no point in waiting.
     pub(super) fn is_checkpointed(&self) -> bool {
         match self.checkpoints.state {
             State::Idle => self.applied.position <= Committed::stored(&self.engine),
-            State::Frozen { .. } | State::Writing { .. } | State::Superseded => false,
+            State::Frozen { .. } => self.stalled.is_some(),
+            State::Writing { .. } | State::Superseded => false,
             State::Failed { .. } => true,
         }
     }

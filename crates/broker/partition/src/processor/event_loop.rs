@@ -461,6 +461,9 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         if self.disk_budget.is_view_behind {
             wait_ms = wait_ms.min(limits::VIEW_BACKLOG_POLL_MS);
         }
+        if self.checkpoints.is_waiting() && !self.captures.blocks_checkpoints() {
+            wait_ms = wait_ms.min(limits::CHECKPOINT_FLUSH_POLL_MS);
+        }
         if self.is_space_low() || self.stalled.is_some() {
             // Work may be due but not admitted, so poll at a fixed interval.
             wait_ms = DISK_FULL_PROBE_MS;

@@ -60,6 +60,8 @@ struct State {
     in_flight: usize,
     /// The journal rejects appends with a transient error.
     stalled: bool,
+    /// An append has failed permanently.
+    has_failed: bool,
     /// A retry is scheduled.
     probing: bool,
     /// The next append may block this thread.
@@ -112,6 +114,12 @@ impl Appender {
             }
             settled.await;
         }
+    }
+
+    /// Whether all appended entries up to this index are durable.
+    pub(crate) fn is_flushed(&self, index: u64) -> bool {
+        let state = self.0.state.lock();
+        !state.has_failed && state.pending.iter().all(|pending| pending.first_index > index)
     }
 
     pub(crate) fn is_stalled(&self) -> bool {
@@ -191,6 +199,7 @@ impl Appender {
                 }
             }
             other => {
+                state.has_failed = true;
                 let pending = self.pop(&mut state);
                 drop(state);
                 let error = other.err().unwrap_or_else(|| {

@@ -114,6 +114,11 @@ impl LogReader {
         self.appender.is_stalled()
     }
 
+    /// See [`Appender::is_flushed`].
+    pub(crate) fn is_flushed(&self, index: u64) -> bool {
+        self.appender.is_flushed(index)
+    }
+
     /// See [`Appender::set_inline`].
     pub(crate) fn set_inline(&self, is_inline: bool) {
         self.appender.set_inline(is_inline);

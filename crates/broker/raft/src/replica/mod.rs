@@ -368,6 +368,10 @@ impl Replication for RaftReplication {
         self.copied_or_remote_log(from, to_exclusive, max_bytes).await
     }
 
+    fn is_flushed(&self, entry: EntryId) -> bool {
+        self.reader.is_flushed(entry.index)
+    }
+
     async fn checkpointed(&self, entry: EntryId, needed: u64) -> Result<(), ReplicationError> {
         let applied = self.core.applied.lock().last.as_ref().map(types::entry_id);
         assert!(

@@ -89,6 +89,11 @@ fn a_broker_that_missed_its_removal_finds_out() {
 }
 
 #[test]
+fn a_follower_is_killed_between_a_commit_and_its_flush() {
+    holds("a-follower-is-killed-between-a-commit-and-its-flush");
+}
+
+#[test]
 fn a_rollback_spares_the_last_complete_history() {
     holds("a-rollback-spares-the-last-complete-history");
 }

@@ -216,6 +216,26 @@ async fn a_full_disk_on_one_follower_does_not_stop_the_group() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_follower_that_is_killed_on_a_full_disk_keeps_its_log() {
+    with_local(async {
+        let mut group = Group::start(3).await;
+        group.publish("flushed").await;
+        group.until_all_vote().await;
+        group.until_equal().await;
+        group.machine(3).disk.faults().full_after(0);
+        group.publish("unflushed").await;
+        group.until_equal().await;
+        group.node(3).status.request_checkpoint();
+        group.sleep_ms(1_000).await;
+        group.kill(3).await;
+        group.boot(3).await;
+        assert_eq!(count(&group.until_equal().await, "unflushed"), 1);
+        assert_eq!(group.node(3).first_index(), 0, "readers may still need the log");
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_snapshot_that_cannot_be_written_is_sent_again() {
     with_local(async {
         let mut group = Group::with_checkpoints(3, 600).await;

@@ -92,3 +92,24 @@ async fn a_leader_that_cannot_commit_is_unhealthy_until_it_does() {
     })
     .await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_checkpoint_waits_for_the_local_flush() {
+    with_local(async {
+        // The leader, and a follower.
+        for slow in [1, 3] {
+            let mut group = Group::with_checkpoints(3, 1).await;
+            group.publish("before").await;
+            group.until_all_vote().await;
+            let before = group.until_equal().await;
+            group.until("a checkpoint", |it| it.node(slow).stored() == before).await;
+            slow_down(&mut group, slow, 2_000);
+            group.publish("unflushed").await;
+            let after = group.until_equal().await;
+            assert_eq!(group.node(slow).stored(), before, "node {slow}");
+            group.until("the next checkpoint", |it| it.node(slow).stored() == after).await;
+            group.kill_all().await;
+        }
+    })
+    .await;
+}

@@ -75,6 +75,22 @@ async fn entries_that_were_purged_while_they_waited_are_done() {
     assert_eq!(on.stream.read(3, 5, usize::MAX).unwrap().len(), 2);
 }
 
+#[tokio::test]
+async fn an_entry_is_flushed_only_once_its_append_has_succeeded() {
+    let on = OnDisk::new();
+    on.append(0, 1, 10).await.unwrap().unwrap();
+    on.disk.faults().full_after(0);
+    let stalled = on.append(1, 2, 10);
+    on.is_full().await;
+    assert_eq!([0, 1, 2].map(|index| on.appender.is_flushed(index)), [true, false, false]);
+    on.empty();
+    stalled.await.unwrap().unwrap();
+    assert!(on.appender.is_flushed(2));
+    // The journal rejects a gap.
+    on.append(4, 1, 10).await.unwrap().unwrap_err();
+    assert!(!on.appender.is_flushed(4));
+}
+
 #[tokio::test(start_paused = true)]
 async fn an_append_of_which_a_piece_was_durable_goes_on_behind_it() {
     let mut in_pieces = 0;
