@@ -109,6 +109,6 @@ pub trait Replication: Send + Sync + 'static {
         node_id: u64,
     ) -> impl Future<Output = Result<(), ReplicationError>> + Send;
 
-    /// Stops the replica; in-flight appends complete or are dropped.
+    /// Stops the replica; in-flight appends complete or are dropped. Afterwards its log may be reopened.
     fn shutdown(&self) -> impl Future<Output = ()> + Send;
 }

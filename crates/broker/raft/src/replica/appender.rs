@@ -22,6 +22,7 @@ use tokio::sync::Notify;
 use crate::events::{EventQueue, ReplicationEvent};
 use crate::limits;
 use crate::replica::types::TypeConfig;
+use crate::replica::write_fence::WriteFence;
 
 /// Receives the result of an append.
 pub(crate) enum Flushed {
@@ -45,6 +46,7 @@ pub(crate) struct Appender(Arc<Shared>);
 
 struct Shared {
     stream: StreamHandle,
+    fence: WriteFence,
     events: Arc<EventQueue>,
     runtime: tokio::runtime::Handle,
     state: Mutex<State>,
@@ -76,10 +78,10 @@ struct Pending {
 
 impl Appender {
     /// Must be called inside the runtime that will run the retries.
-    pub(crate) fn new(stream: StreamHandle, events: Arc<EventQueue>) -> Self {
+    pub(crate) fn new(stream: StreamHandle, fence: WriteFence, events: Arc<EventQueue>) -> Self {
         let runtime = tokio::runtime::Handle::current();
         let (state, settled) = Default::default();
-        Self(Arc::new(Shared { stream, events, runtime, state, settled }))
+        Self(Arc::new(Shared { stream, fence, events, runtime, state, settled }))
     }
 
     /// Appends, now or as soon as the journal can.
@@ -93,7 +95,8 @@ impl Appender {
         let is_inline = std::mem::take(&mut state.is_inline);
         drop(state);
         if is_inline {
-            self.0.stream.append_inline(first_index, entries, self.when_done(first_index));
+            let append = |done| self.0.stream.append_inline(first_index, entries, done);
+            self.0.fence.submit(self.when_done(first_index), append);
         } else {
             self.submit(first_index, entries);
         }
@@ -158,7 +161,8 @@ impl Appender {
     }
 
     fn submit(&self, first_index: u64, entries: Vec<Bytes>) {
-        self.0.stream.append(first_index, entries, self.when_done(first_index));
+        let append = |done| self.0.stream.append(first_index, entries, done);
+        self.0.fence.submit(self.when_done(first_index), append);
     }
 
     fn when_done(&self, first_index: u64) -> Done {

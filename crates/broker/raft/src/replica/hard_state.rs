@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use crate::replica::log_storage::durable;
 use crate::replica::types::{LogId, Vote};
+use crate::replica::write_fence::WriteFence;
 
 /// What a replica stores besides its entries.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -57,6 +58,7 @@ pub(crate) struct HardStateStore(Arc<Shared>);
 
 struct Shared {
     stream: StreamHandle,
+    fence: WriteFence,
     state: Mutex<HardState>,
     /// The last vote that openraft has accepted, durable or not.
     newest_vote: Mutex<Option<Vote>>,
@@ -74,7 +76,13 @@ impl HardStateStore {
         };
         let (saving, newest_vote) = (tokio::sync::Mutex::default(), Mutex::new(state.vote));
         let (state, elections_won) = (Mutex::new(state), Mutex::default());
-        Ok(Self(Arc::new(Shared { stream, state, newest_vote, elections_won, saving })))
+        let fence = WriteFence::default();
+        Ok(Self(Arc::new(Shared { stream, fence, state, newest_vote, elections_won, saving })))
+    }
+
+    /// The fence of this store's writes, which the replica's appends share.
+    pub(crate) fn fence(&self) -> &WriteFence {
+        &self.0.fence
     }
 
     pub(crate) fn read(&self) -> HardState {
@@ -127,7 +135,7 @@ impl HardStateStore {
             *self.0.state.lock() = state;
             return Ok(());
         }
-        durable(|done| self.0.stream.save_hard_state(&bytes, done)).await?;
+        durable(self.fence(), |done| self.0.stream.save_hard_state(&bytes, done)).await?;
         *self.0.state.lock() = state;
         Ok(())
     }

@@ -11,7 +11,7 @@ use futures::Stream;
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
 use skep_storage::StreamHandle;
-use skep_storage::journal::{JournalHealth, is_passing};
+use skep_storage::journal::{Done, JournalHealth, is_passing};
 use tokio::sync::oneshot;
 
 use crate::events::{EventQueue, ReplicationEvent};
@@ -22,6 +22,7 @@ use crate::replica::hard_state::HardStateStore;
 use crate::replica::log_copy::LogCopy;
 use crate::replica::types;
 use crate::replica::types::{Entry, LogId, TypeConfig, Vote};
+use crate::replica::write_fence::WriteFence;
 
 /// The log of one replica.
 pub(crate) struct LogStorage {
@@ -56,7 +57,7 @@ impl LogStorage {
             // Completes a purge that a crash interrupted after the hard state was written.
             stream.purge_to(purged.index());
         }
-        let appender = Appender::new(stream.clone(), events.clone());
+        let appender = Appender::new(stream.clone(), hard.fence().clone(), events.clone());
         Ok(Self { node_id, stream, appender, events, hard, hold })
     }
 
@@ -76,12 +77,10 @@ impl LogStorage {
 
 /// Awaits a journal write, and retries it on transient errors: openraft treats every storage error
 /// as fatal.
-pub(super) async fn durable(change: impl Fn(skep_storage::journal::Done)) -> io::Result<()> {
+pub(super) async fn durable(fence: &WriteFence, change: impl Fn(Done)) -> io::Result<()> {
     loop {
         let (sender, receiver) = oneshot::channel();
-        change(Box::new(move |result| {
-            let _ = sender.send(result);
-        }));
+        fence.submit(Box::new(move |result| _ = sender.send(result)), &change);
         match receiver.await.map_err(|_| io::Error::other("the journal is closed"))? {
             Err(error) if is_passing(&error) => {
                 tracing::warn!(%error, "the log cannot be written; retrying");
@@ -330,7 +329,8 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
             "a truncation from entry {from} would remove the committed {committed:?}"
         );
         self.appender.forget_from(from);
-        self.hold.during(durable(|done| self.stream.truncate_from(from, done))).await
+        let truncate = durable(self.hard.fence(), |done| self.stream.truncate_from(from, done));
+        self.hold.during(truncate).await
     }
 
     async fn purge(&mut self, log_id: LogId) -> Result<(), io::Error> {
@@ -343,7 +343,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
         // In the background, because openraft sends no heartbeats until this method returns.
         drop(skep_env::task::spawn(async move {
             if let Err(error) = purge.await {
-                tracing::debug!(%error, "the log is not purged: the journal is closed");
+                tracing::debug!(%error, "the log is not purged");
             }
         }));
         Ok(())

@@ -58,6 +58,7 @@ mod types;
 mod vote_recovery;
 mod watch_channel;
 mod wire;
+mod write_fence;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -415,6 +416,7 @@ impl Replication for RaftReplication {
             tracing::warn!(%error, "the replica did not shut down cleanly");
         }
         self.end_tasks();
+        self.core.hard.fence().drain().await;
     }
 }
 
@@ -429,5 +431,6 @@ impl RaftReplication {
 impl Drop for RaftReplication {
     fn drop(&mut self) {
         self.end_tasks();
+        self.core.hard.fence().close();
     }
 }

@@ -94,6 +94,11 @@ fn a_follower_is_killed_between_a_commit_and_its_flush() {
 }
 
 #[test]
+fn a_replica_is_reopened_during_a_purge() {
+    holds("a-replica-is-reopened-during-a-purge");
+}
+
+#[test]
 fn a_rollback_spares_the_last_complete_history() {
     holds("a-rollback-spares-the-last-complete-history");
 }

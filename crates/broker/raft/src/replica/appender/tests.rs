@@ -27,7 +27,7 @@ impl OnDisk {
             Journal::open(Arc::new(disk.clone()), Path::new("/journal"), options).unwrap();
         let stream = journal.stream(3);
         let events = Arc::new(EventQueue::new(Arc::default()));
-        let appender = Appender::new(stream.clone(), events.clone());
+        let appender = Appender::new(stream.clone(), WriteFence::default(), events.clone());
         Self { disk, journal, stream, appender, events }
     }
 
@@ -89,6 +89,19 @@ async fn an_entry_is_flushed_only_once_its_append_has_succeeded() {
     // The journal rejects a gap.
     on.append(4, 1, 10).await.unwrap().unwrap_err();
     assert!(!on.appender.is_flushed(4));
+}
+
+#[tokio::test]
+async fn a_stalled_append_is_not_retried_after_the_replica_has_stopped() {
+    let on = OnDisk::new();
+    on.append(0, 1, 10).await.unwrap().unwrap();
+    on.disk.faults().full_after(0);
+    let stalled = on.append(1, 1, 10);
+    on.is_full().await;
+    on.appender.0.fence.drain().await;
+    on.empty();
+    stalled.await.unwrap().unwrap_err();
+    assert_eq!(on.stream.next_index(), 1);
 }
 
 #[tokio::test(start_paused = true)]
