@@ -5,6 +5,7 @@ that prints `runner=PID` and never ends.
 """
 
 import os
+import signal
 import socket
 import sys
 
@@ -14,6 +15,11 @@ from project import Project, package
 MAVEN = ["mvn", "-B", "-ntp", f"-Dmaven.repo.local={os.environ['MAVEN_REPOSITORY']}"]
 # The default version of Maven 3.8 does not read the POM in the jar.
 INSTALL_FILE = "org.apache.maven.plugins:maven-install-plugin:3.1.4:install-file"
+
+
+def pytest_configure():
+    # A shell starts background jobs with SIGINT ignored, and a JVM that inherits this keeps it.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
 @pytest.fixture(scope="session")
