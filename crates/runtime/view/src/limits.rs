@@ -232,7 +232,7 @@ pub(crate) const ROWS_BACKFILLED: usize = 5_000;
 /// Variables that one step of a backfill or an erasure reads: about 10 ms.
 pub(crate) const VARIABLES_SCANNED: usize = if cfg!(test) { 7 } else { 100_000 };
 
-/// Variables, or names, that a maintenance pass reads to find unused names: half a millisecond. An erasure does the rest.
+/// Variables, or names, that a maintenance pass reads to find unused names. An erasure does the rest.
 pub(crate) const NAMES_CHECKED: usize = if cfg!(test) { 3 } else { 5_000 };
 
 /// Terms that one step of an erasure checks: about 10 ms.

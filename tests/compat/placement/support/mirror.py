@@ -10,6 +10,8 @@ from collections.abc import Callable, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
+from servers import until
+
 from support.comparison import EXACT_ORDER, Comparison
 from support.coverage import Coverage
 from support.known import Finding
@@ -21,6 +23,9 @@ QUERY = re.compile(r"^GET |^Search$|/search$|/statistics/|/exports/")
 
 # Its default order is that of the log, whose positions differ.
 STEPS = "POST /v2/process-instances/{processInstanceKey}/steps/search"
+
+# It is eventually consistent after a deletion or a migration.
+VARIABLE_NAMES = "POST /v2/process-definitions/{processDefinitionKey}/variable-names/search"
 
 PAGES_MAX = 1_000
 
@@ -78,8 +83,23 @@ class Mirror:
             return node.rest(method, rewrite(url), content, headers)
 
         operation = self.coverage.operation(method, urlsplit(url).path)
+        if operation == VARIABLE_NAMES:
+            return self.exchange(operation, self.converged(send), ["name"])
         is_search = QUERY.search(operation) and body and headers.get("Content-Type") == JSON
         return self.exchange(operation, send, sort_of(json.loads(body or "")) if is_search else [])
+
+    def converged(self, request: Request) -> Request:
+        """Polls until both servers list the same items, and replays these two responses."""
+        responses: dict[Node, Response] = {}
+
+        def agree() -> bool:
+            for node, rewrite in ((self.reference, str), (self.subject, self.tokens.translate)):
+                responses[node] = request(node, rewrite)
+            reference, subject = (it.body.get("items") for it in responses.values())
+            return bool(reference == subject)
+
+        until(agree, "both servers list the same items")
+        return lambda node, _: responses[node]
 
     def rpc(self, name: str, request: dict[str, Any]) -> Response:
         text = json.dumps(request)

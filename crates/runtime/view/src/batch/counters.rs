@@ -133,9 +133,11 @@ impl Counters {
         self.variable_names.entry(definition).or_default()
     }
 
-    /// The names of the variables that were created.
-    pub(crate) fn all_variable_names(&self) -> impl Iterator<Item = &str> {
-        self.variable_names.values().flat_map(|it| &it.in_order).map(String::as_str)
+    /// The names of the variables that were created, with their definitions.
+    pub(crate) fn all_variable_names(&self) -> impl Iterator<Item = (Key, &str)> {
+        self.variable_names.iter().flat_map(|(definition, names)| {
+            names.in_order.iter().map(|name| (*definition, name.as_str()))
+        })
     }
 
     /// Drops the counts of events. Seeding replays the state, so its events did not happen at their timestamps.

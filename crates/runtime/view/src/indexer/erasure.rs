@@ -16,6 +16,8 @@ pub(super) struct Erasure {
     census: Option<Census>,
     /// The sweeps before the last census began.
     sweeps: u64,
+    /// An instance was migrated since then.
+    has_migrated: bool,
     request: Option<(ErasureReply, Stage)>,
 }
 
@@ -41,6 +43,7 @@ impl Erasure {
     /// Accounts for a written batch.
     pub(super) fn written(&mut self, batch: &Batch) {
         self.census.iter_mut().for_each(|it| it.written(batch));
+        self.has_migrated |= !batch.migrated_definitions.is_empty();
     }
 
     /// Runs one step. True when the next should follow soon.
@@ -61,8 +64,9 @@ impl Erasure {
         let step = database.transact(|it| {
             if self.census.is_none()
                 && let Some(state) = ErasureState::load(it)?
-                && state.sweeps > state.erased.max(self.sweeps)
+                && (self.has_migrated || state.sweeps > state.erased.max(self.sweeps))
             {
+                self.has_migrated = false;
                 (self.census, self.sweeps) = (Some(Census::begin(it, None)?), state.sweeps);
             }
             self.census.as_mut().map(|census| census.step(it, NAMES_CHECKED)).transpose()
@@ -142,7 +146,7 @@ mod tests {
         let mut batch = Batch { deleted: deleted.iter().copied().collect(), ..Batch::default() };
         for &key in added {
             *batch.process_instances.row(key) =
-                ProcessInstance { started: Some(1), ..Default::default() };
+                ProcessInstance { started: Some(1), definition: Some(7), ..Default::default() };
             for (offset, name) in [(1, format!("of {key}")), (2, "common".to_owned())] {
                 let identity =
                     Identity { key: key + offset, instance: key, scope: key, is_update: false };
@@ -227,6 +231,29 @@ mod tests {
             database.write(&removal, written).unwrap();
             assert_eq!(database.transact(|it| references(it, &[last])).unwrap().len(), 1);
         }
+    }
+
+    #[test]
+    fn a_definition_lists_only_the_names_of_its_own_instances() {
+        let (database, mut erasure) = (Database::packing(), Erasure::default());
+        write(&database, &mut erasure, &[3, 6], &[]);
+        let mut names_after = |batch: Batch| -> String {
+            erasure.written(&batch);
+            database
+                .write(&batch, Watermark { next_entry: 1, position: 1, is_seeding: false })
+                .unwrap();
+            for _ in 0..10 {
+                erasure.step(&database, false).unwrap();
+            }
+            assert!(erasure.census.is_none());
+            let names = "SELECT group_concat(definition || ' ' || name) FROM variable_name";
+            database.transact(|it| it.query_row(names, [], |row| row.get(0))).unwrap()
+        };
+        let mut migration = Batch { migrated_definitions: [7, 8].into(), ..Batch::default() };
+        migration.process_instances.row(6).definition = Some(8);
+        assert_eq!(names_after(migration), "7 common,7 of 3,8 common,8 of 6");
+        let deletion = Batch { deleted: [3].into_iter().collect(), ..Batch::default() };
+        assert_eq!(names_after(deletion), "8 common,8 of 6");
     }
 
     #[test]

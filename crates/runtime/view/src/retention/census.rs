@@ -1,10 +1,11 @@
 //! Mark and sweep for the names of variables, which instances share: a scan of all variables marks the names that are in
-//! use, and the others are deleted. It runs in steps between writes.
+//! use in each definition, and the others are deleted. The names of a migrated instance move to its new definition. It runs
+//! in steps between writes.
 
 use std::collections::HashSet;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
-use rusqlite::Connection;
+use rusqlite::{Connection, OptionalExtension};
 use skep_protocol::Key;
 
 use crate::batch::Batch;
@@ -15,7 +16,7 @@ const NAMES: &str = "SELECT definition, name FROM variable_name WHERE (definitio
 
 /// One round.
 pub(crate) struct Census {
-    /// The hashes of the names in use. Definitions are ignored, because a migrated variable has its name under the old one.
+    /// The hashes of the names in use, each with its definition. A name whose definition is unknown counts for all.
     names: HashSet<u64, BuildHasherDefault<DefaultHasher>>,
     /// The keys of the variables, if they are wanted.
     keys: Option<KeySet>,
@@ -39,8 +40,8 @@ pub(crate) enum CensusStep {
     Finished,
 }
 
-fn hash(name: &[u8]) -> u64 {
-    BuildHasherDefault::<DefaultHasher>::default().hash_one(name)
+fn hash(definition: Option<Key>, name: &str) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one((definition, name))
 }
 
 impl Census {
@@ -53,7 +54,8 @@ impl Census {
 
     /// Marks the names of a batch that is written during the round.
     pub(crate) fn written(&mut self, batch: &Batch) {
-        self.names.extend(batch.counters.all_variable_names().map(|it| hash(it.as_bytes())));
+        let names = batch.counters.all_variable_names();
+        self.names.extend(names.map(|(definition, name)| hash(Some(definition), name)));
     }
 
     /// Reads about so many variables or names.
@@ -63,11 +65,7 @@ impl Census {
         rows: usize,
     ) -> rusqlite::Result<CensusStep> {
         if let Phase::Mark(from) = self.phase {
-            let next = scan_variables(connection, "name", from, rows, |row| {
-                self.names.insert(hash(row.get_ref(1)?.as_bytes_or_null()?.unwrap_or_default()));
-                self.keys.as_mut().map_or(Ok(()), |keys| row.get(0).map(|key| keys.insert(key)))
-            })?;
-            let next = next.filter(|it| *it <= self.last);
+            let next = self.mark(connection, from, rows)?.filter(|it| *it <= self.last);
             self.phase = next.map_or(Phase::Sweep(i64::MIN, String::new()), Phase::Mark);
         }
         let Phase::Sweep(definition, name) = &self.phase else { return Ok(CensusStep::Read) };
@@ -78,7 +76,7 @@ impl Census {
             .prepare_cached("DELETE FROM variable_name WHERE definition = ? AND name = ?")?;
         let mut step = CensusStep::Read;
         for (definition, name) in
-            found.iter().filter(|it| !self.names.contains(&hash(it.1.as_bytes())))
+            found.iter().filter(|it| !self.is_marked(it.0.cast_unsigned(), &it.1))
         {
             delete.execute((definition, name))?;
             step = CensusStep::Deleted;
@@ -88,6 +86,36 @@ impl Census {
         };
         self.phase = Phase::Sweep(definition, name);
         Ok(step)
+    }
+
+    /// Marks the names of `rows` variables, and returns the key of the next one.
+    fn mark(
+        &mut self,
+        connection: &Connection,
+        from: Key,
+        rows: usize,
+    ) -> rusqlite::Result<Option<Key>> {
+        let mut select =
+            connection.prepare_cached("SELECT definition FROM process_instance WHERE key = ?")?;
+        let mut insert =
+            connection.prepare_cached("INSERT OR IGNORE INTO variable_name VALUES (?, ?)")?;
+        let (mut instance, mut definition): (Option<Key>, Option<Key>) = (None, None);
+        scan_variables(connection, "name, instance", from, rows, |row| {
+            let owner = row.get(2)?;
+            if owner != instance {
+                instance = owner;
+                definition = select.query_row([owner], |row| row.get(0)).optional()?.flatten();
+            }
+            let name = row.get_ref(1)?.as_str_or_null()?.unwrap_or_default();
+            if self.names.insert(hash(definition, name)) && definition.is_some() {
+                insert.execute((definition, name))?;
+            }
+            self.keys.as_mut().map_or(Ok(()), |keys| row.get(0).map(|key| keys.insert(key)))
+        })
+    }
+
+    fn is_marked(&self, definition: Key, name: &str) -> bool {
+        [Some(definition), None].into_iter().any(|it| self.names.contains(&hash(it, name)))
     }
 
     /// The keys of the variables that it has seen.
