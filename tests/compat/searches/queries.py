@@ -28,6 +28,9 @@ RESOURCES = re.compile(
     r"|message-subscriptions|correlated-|resources|audit-logs|system/usage|console/api/instances)"
 )
 
+# It is eventually consistent after a deletion or a migration.
+VARIABLE_NAMES = "/v2/process-definitions/{processDefinitionKey}/variable-names/search"
+
 # The largest page. Operands come from the first and the last page of each search.
 PAGE_MAX = 10_000
 SAMPLED_ROWS = 1_000
@@ -73,7 +76,7 @@ def operations(contract: Contract) -> list[Operation]:
     for method in ("get", "post"):
         for path, it in contract.operations(method):
             is_read = method == "get" or re.search(r"/search$|/statistics/", path)
-            if is_read and RESOURCES.match(path):
+            if is_read and RESOURCES.match(path) and path != VARIABLE_NAMES:
                 body = it.get("requestBody", {}).get("content", {}).get(JSON, {}).get("schema")
                 found.append(Operation(method.upper(), path, it.get("parameters", []), body))
     return found
