@@ -5,6 +5,7 @@ use std::path::Path;
 use bytes::Bytes;
 use skep_feed::Place;
 use skep_protocol::codec::Unread;
+use skep_protocol::{Payload, PurgeIntent};
 
 use crate::batch::{Batch, Watermark};
 use crate::database::Database;
@@ -94,6 +95,10 @@ impl HistoryReplay {
                 return Err(ViewError::Corrupt("the log that follows it has a gap".to_owned()));
             }
             let Some(record) = record else { break };
+            if let Payload::Purge(PurgeIntent::Purged, _) = &record.payload {
+                // A purge discards the pending batch, and queues only the documents of stored instances for erasure.
+                self.write(record.position - 1)?;
+            }
             self.recorder.record(&mut self.batch, &record);
             fold(&mut self.batch, &record);
         }
@@ -108,10 +113,14 @@ impl HistoryReplay {
     /// # Errors
     /// When the database cannot be written.
     pub fn flush(&mut self) -> Result<(), ViewError> {
-        let written = Watermark { next_entry: 0, position: self.position, is_seeding: false };
-        self.recorder.finish(&mut self.batch);
-        self.database.write(&std::mem::take(&mut self.batch), written)?;
+        self.write(self.position)?;
         self.database.flush_wal().map(drop)
+    }
+
+    fn write(&mut self, position: u64) -> Result<(), ViewError> {
+        let written = Watermark { next_entry: 0, position, is_seeding: false };
+        self.recorder.finish(&mut self.batch);
+        self.database.write(&std::mem::take(&mut self.batch), written)
     }
 }
 

@@ -75,6 +75,10 @@ impl Log {
         content.entries.iter_mut().for_each(|entry| entry.batch = Bytes::from_static(b"gone"));
     }
 
+    pub(crate) fn entries(&self) -> Vec<Entry> {
+        self.0.content.lock().entries.clone()
+    }
+
     pub(crate) fn acknowledged(&self) -> Place {
         self.0.content.lock().acknowledged
     }
