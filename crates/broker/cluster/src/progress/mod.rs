@@ -44,7 +44,7 @@ struct Stored {
 #[derive(Default)]
 struct State {
     stored: Stored,
-    /// The folder had no history when this process first used it.
+    /// The folder had no history when this process first used it, and its replicas have not caught up since.
     began_empty: bool,
     /// This process has found a rollback, so its history is the latest, whatever branches the peers know.
     has_rolled_forward: bool,
@@ -54,6 +54,10 @@ struct State {
     version: u64,
     /// The file lacks some of the peers' progress.
     is_dirty: bool,
+    /// The file lacks a peer's latest run, the evidence of its restart.
+    has_unstored_run: bool,
+    /// A new run of this folder could not be stored, so the next tick has to begin it.
+    needs_run: bool,
     /// This process has had a link to a broker, so its replicas may have voted.
     has_linked: bool,
     /// Replicas that were started before the rollback was found may still be running.
@@ -152,8 +156,16 @@ impl ProgressRecord {
         change(&mut next);
         state.version += 1;
         self.write(&next, state.version)?;
-        (state.stored, state.is_dirty) = (next, false);
+        (state.stored, state.is_dirty, state.has_unstored_run) = (next, false, false);
         Ok(())
+    }
+
+    /// Stores the peers' new runs at once: without them, a crash would leave this broker no witness of their restarts.
+    fn store_runs(&self, state: &mut State) {
+        if state.has_unstored_run {
+            // `flush` repeats it, and reports a failure.
+            drop(self.store(state, |_| {}));
+        }
     }
 
     /// What this broker says in a handshake about its own folder and all others. A removed broker may return.
@@ -280,10 +292,12 @@ impl ProgressRecord {
         let mut state = self.state();
         if was_isolated || !state.has_linked {
             let begun = self.store(&mut state, |it| it.own.begin_run(&*self.random));
+            state.needs_run = begun.is_err();
             begun.unwrap_or_else(
                 |error| tracing::warn!(%error, "cannot record this broker's progress"),
             );
         }
+        self.store_runs(&mut state);
         state.has_linked = true;
         self.changed.notify_one();
     }
@@ -293,15 +307,11 @@ impl ProgressRecord {
         self.state().has_linked = false;
     }
 
-    /// Records the progress that a linked peer has announced. A new run is stored at once.
+    /// Records the progress that a linked peer has announced.
     pub fn witness(&self, peer: u32, history: &FolderHistory) {
         let mut state = self.state();
-        let before = state.stored.peers.get(&peer).and_then(FolderHistory::run);
         state.learn(peer, history);
-        if before != history.run() {
-            // `flush` repeats it, and reports a failure.
-            drop(self.store(&mut state, |_| {}));
-        }
+        self.store_runs(&mut state);
     }
 
     /// Stores the peers' progress, and a tick of this folder's if it has advanced. It blocks, but no other call waits for
@@ -316,13 +326,16 @@ impl ProgressRecord {
             return Ok(());
         }
         let (mut next, version) = (state.stored.clone(), state.version);
-        if ticks {
+        if ticks && state.needs_run {
+            next.own.begin_run(&*self.random);
+        } else if ticks {
             next.own.tick();
         }
         let written = MutexGuard::unlocked(&mut state, || self.write(&next, version));
         state.is_dirty |= written.is_err();
         if written.is_ok() && state.version == version {
             state.stored.own = next.own;
+            state.needs_run &= !ticks;
         }
         written
     }
@@ -330,6 +343,12 @@ impl ProgressRecord {
     /// Whether the replicas have to catch up before they vote.
     pub fn is_rolled_back(&self) -> bool {
         self.state().stored.is_rolled_back
+    }
+
+    /// Whether [`Self::caught_up`] is expected: the folder was rolled back, or was empty and has had a link.
+    pub fn is_catching_up(&self) -> bool {
+        let state = self.state();
+        state.stored.is_rolled_back || (state.began_empty && state.has_linked)
     }
 
     /// Whether links are refused until [`Self::restarted`].
@@ -348,9 +367,13 @@ impl ProgressRecord {
     /// When the disk fails.
     pub fn caught_up(&self) -> io::Result<()> {
         let mut state = self.state();
-        // From here on the machine may be copied and put back with this process in it.
-        state.has_rolled_forward = false;
-        self.store(&mut state, |it| it.is_rolled_back = false)
+        // From here on the machine may be frozen and replaced, or copied and put back, with this process in it.
+        (state.has_rolled_forward, state.began_empty) = (false, false);
+        if state.stored.is_rolled_back {
+            self.store(&mut state, |it| it.is_rolled_back = false)?;
+            tracing::info!("all replicas of the rolled-back data folder have caught up");
+        }
+        Ok(())
     }
 }
 
@@ -363,7 +386,8 @@ impl State {
             Some(known) => known.relation_to(history) == Relation::Older,
         };
         if is_newer {
-            self.stored.peers.insert(node, history.clone());
+            let before = self.stored.peers.insert(node, history.clone());
+            self.has_unstored_run |= before.as_ref().and_then(FolderHistory::run) != history.run();
             self.is_dirty = true;
         }
     }

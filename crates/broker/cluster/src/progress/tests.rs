@@ -18,7 +18,10 @@ impl Broker {
     }
 
     fn on_empty_disk(node: u32, starts: u64) -> Self {
-        let disk: Arc<dyn Disk> = Arc::new(MemoryDisk::new());
+        Self::on(Arc::new(MemoryDisk::new()), node, starts)
+    }
+
+    fn on(disk: Arc<dyn Disk>, node: u32, starts: u64) -> Self {
         disk.create_dir(Path::new(FOLDER)).unwrap();
         Self { record: open(node, &disk, starts), disk, starts }
     }
@@ -112,6 +115,23 @@ fn a_witness_that_comes_late_links_with_nobody_who_went_on() {
 }
 
 #[test]
+fn a_run_that_a_handshake_reveals_survives_a_crash_of_the_witness() {
+    let [a, mut b, mut c] = [0, 1, 2].map(Broker::new);
+    a.link(&b);
+    b.link(&c);
+    let copy = b.copy();
+    b.restart(None);
+    a.link(&b);
+    assert_eq!(c.check(&b), Ok(()));
+    c.record.linked(false);
+
+    c.restart(None);
+    b.restart(Some(&copy));
+    assert!(matches!(b.check(&c), Err(Obstacle::Wait(_))));
+    assert!(b.record.is_rolled_back());
+}
+
+#[test]
 fn a_witness_passes_on_what_it_knows() {
     let [a, b, c] = after_rollback();
     a.link(&c);
@@ -135,6 +155,38 @@ fn a_folder_that_returns_after_its_replacement_catches_up() {
     old.restart(None);
     assert!(old.record.is_rolled_back());
     a.link(&old);
+}
+
+#[test]
+fn a_frozen_founder_that_resumes_after_its_replacement_catches_up() {
+    let [a, old] = [0, 1].map(Broker::new);
+    assert!(!old.record.is_catching_up(), "it has met no witness yet");
+    a.link(&old);
+    assert!(old.record.is_catching_up());
+    old.record.caught_up().unwrap();
+    assert!(!old.record.is_catching_up());
+    a.link(&Broker::on_empty_disk(1, 50));
+
+    old.record.isolated();
+    assert!(matches!(old.check(&a), Err(Obstacle::Wait(_))));
+    assert!(old.record.is_rolled_back());
+}
+
+#[test]
+fn a_run_that_a_full_disk_prevents_begins_with_the_next_tick() {
+    let disk = Arc::new(MemoryDisk::new());
+    let broker = Broker::on(disk.clone(), 1, 0);
+    Broker::new(0).link(&broker);
+    let before = broker.record.own().run();
+    disk.set_capacity(Some(0));
+    broker.record.linked(true);
+    assert_eq!(broker.record.own().run(), before);
+
+    disk.set_capacity(None);
+    broker.record.flush(true).unwrap();
+    let begun = broker.record.own().run();
+    broker.record.flush(true).unwrap();
+    assert!(begun > before && broker.record.own().run() == begun);
 }
 
 #[test]

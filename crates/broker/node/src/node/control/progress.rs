@@ -29,8 +29,7 @@ pub(super) async fn run(node: Weak<NodeState>, progress: Arc<ProgressRecord>) {
         let has_advanced =
             written.is_some_and(|bytes| std::mem::replace(&mut journal_bytes, bytes) != bytes);
         let mut stored = flush(progress.clone(), has_advanced).await;
-        if stored.is_ok() && progress.is_rolled_back() && node.has_caught_up(&cluster, id) {
-            tracing::info!("all replicas of the rolled-back data folder have caught up");
+        if stored.is_ok() && progress.is_catching_up() && node.has_caught_up(&cluster, id) {
             stored = progress.caught_up();
         }
         if let Some(error) = stored.as_ref().err().filter(|_| !is_failing) {
