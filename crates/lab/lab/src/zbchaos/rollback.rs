@@ -5,17 +5,22 @@ use std::time::Duration;
 use std::{fs, io};
 
 use clap::Args;
+use serde_json::Value;
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
 use super::select::broker_name;
-use super::verify::readiness;
+use super::verify::{readiness, until_ok};
 use crate::cluster::health::{Health, health};
 use crate::cluster::layout::NodeKind;
+use crate::cluster::state::{Node, NodeState};
 use crate::files;
 
 /// The copy is inside the data folder, so that it is deleted with the cluster.
 const SNAPSHOT: &str = "chaos-snapshot";
+
+/// A broker's record of its own progress and that of its peers. Releases up to 0.1.3 have none.
+const PROGRESS: &str = "progress.json";
 
 /// How long the brokers with the later data stay down: several elections among the others.
 const HEAD_START: Duration = Duration::from_secs(8);
@@ -44,7 +49,27 @@ impl NodeArgs {
         copied
             .map_err(|error| Failure::Local(format!("cannot copy the data of {name}: {error}")))?;
         readiness::wait(context, readiness::TIMEOUT).await?;
+        if let Some(tick) = last_tick(&snapshot, "/own") {
+            self.await_witnesses(context, tick).await?;
+        }
         context.info(&format!("Copied the data of {name}"))
+    }
+
+    /// Waits until every running peer has stored a later tick of the broker. No other peer detects a rollback (ADR 69).
+    async fn await_witnesses(&self, context: &Context, tick: u64) -> Result<(), Failure> {
+        let (name, pointer) = (broker_name(self.node), format!("/peers/{}", self.node));
+        let is_behind = |peer: &&Node| {
+            let folder = peer.data_dir.as_ref().filter(|it| it.join(PROGRESS).exists());
+            let is_unaware = folder.is_some_and(|it| last_tick(it, &pointer) <= Some(tick));
+            peer.name != name && peer.state() == NodeState::Running && is_unaware
+        };
+        let expected = format!("Expected all brokers to record the restart of {name}");
+        until_ok(&expected, readiness::TIMEOUT, async || {
+            let cluster = context.target.cluster()?;
+            let behind = cluster.of_kind(NodeKind::Broker).find(is_behind);
+            Ok(behind.map(|it| format!("{} has not", it.name)))
+        })
+        .await
     }
 
     pub(super) async fn roll_back(self, context: &Context) -> Result<(), Failure> {
@@ -76,6 +101,12 @@ impl NodeArgs {
         readiness::wait(context, readiness::TIMEOUT).await?;
         context.info(&format!("Rolled back {name}; the cluster is ready"))
     }
+}
+
+/// The last tick of the history at this JSON pointer, in a data folder's progress file.
+fn last_tick(folder: &Path, pointer: &str) -> Option<u64> {
+    let progress: Value = files::read_json(&folder.join(PROGRESS))?;
+    progress.pointer(pointer)?["runs"].as_array()?.last()?[1].as_u64()
 }
 
 /// The entries of a folder, except the snapshot.
