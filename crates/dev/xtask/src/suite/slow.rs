@@ -11,6 +11,7 @@ const SLOW: &[(&str, &str)] = &[
     ("cli", "restore::a_cluster_is_restored"),
     ("cli", "testbench::a_build_is_tested"),
     ("cli", "testbench::a_cluster_that_is_there"),
+    ("cli", "testbench::an_experiment_with_a_step_that_times_out"),
     // Brokers in one process. New disks, an exchanged broker and added partitions remain.
     ("cluster", "readiness::every_broker_reports_history"),
     ("cluster", "readiness::the_only_copy_leaves"),

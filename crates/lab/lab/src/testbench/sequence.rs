@@ -119,9 +119,15 @@ pub(super) async fn leave(
     context: &Context,
     cluster: &str,
     target: &Target,
+    variables: &Variables,
 ) -> Result<(), Failure> {
     let sequence = context.sequences.lock().remove(cluster);
     let Some(mut sequence) = sequence else { return Ok(()) };
+    // A plan ends with its first failed experiment. A step that has timed out may not have a result yet.
+    let failure = variables.value("testReport")["failureMessages"][0].as_str();
+    if let (Some(running), Some(failure)) = (&mut sequence.running, failure) {
+        running.failure.get_or_insert_with(|| failure.to_owned());
+    }
     let (ended, sequence) = blocking(move || (sequence.end(), sequence)).await?;
     if !matches!(target, Target::Local(_))
         && let Some(last) = files::read_json(&sequence.last_experiment_file())

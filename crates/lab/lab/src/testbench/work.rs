@@ -208,7 +208,7 @@ async fn destroy_cluster(context: &Context, variables: &Variables) -> Result<Val
         return Ok(json!({}));
     }
     let id = variables.id("clusterId")?;
-    sequence::leave(context, id, &context.target(variables)?).await?;
+    sequence::leave(context, id, &context.target(variables)?, variables).await?;
     cluster::destroy(&context.cluster(id)).await?;
     // Keep the next plan from using this cluster's id.
     Ok(json!({ "clusterId": null }))
@@ -224,7 +224,7 @@ async fn keep_cluster(
     }
     let id = variables.id("clusterId")?;
     let target = context.target(variables)?;
-    sequence::leave(context, id, &target).await?;
+    sequence::leave(context, id, &target, variables).await?;
     if let Some((_, name)) = context.existing(variables)? {
         note!("{name} is as the test left it, without faults");
         cluster::destroy(&context.cluster(id)).await?;

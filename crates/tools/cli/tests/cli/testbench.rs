@@ -116,6 +116,18 @@ fn what_cannot_be_tested_ends_in_a_report_that_says_why() {
 }
 
 #[test]
+fn an_experiment_with_a_step_that_times_out_is_reported_as_failed() {
+    let folder = tempfile::tempdir().expect("a folder");
+    // Its rollback step keeps a broker down for longer than this.
+    let arguments = ["--only", "*/disaster/snapshot", "--step-max", "5s"];
+    let output = testbench(folder.path(), &arguments).output().expect("ended");
+    assert_eq!(output.status.code(), Some(8), "{}", String::from_utf8_lossy(&output.stderr));
+    let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    assert!(report["failures"][0].to_string().contains("timed out"), "{report:#}");
+    assert_eq!(report["experiments"][0]["passed"], false, "{report:#}");
+}
+
+#[test]
 fn an_empty_selection_is_rejected_and_an_unused_pattern_is_reported() {
     let folder = tempfile::tempdir().expect("a folder");
     let unused = ["--only", "*/laeder-*", "--image", "/bin/false"];
