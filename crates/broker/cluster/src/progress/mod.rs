@@ -162,7 +162,7 @@ impl ProgressRecord {
 
     /// Stores the peers' new runs at once: without them, a crash would leave this broker no witness of their restarts.
     fn store_runs(&self, state: &mut State) {
-        if state.has_unstored_run {
+        if std::mem::take(&mut state.has_unstored_run) {
             // `flush` repeats it, and reports a failure.
             drop(self.store(state, |_| {}));
         }

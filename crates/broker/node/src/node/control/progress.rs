@@ -29,7 +29,10 @@ pub(super) async fn run(node: Weak<NodeState>, progress: Arc<ProgressRecord>) {
         let has_advanced =
             written.is_some_and(|bytes| std::mem::replace(&mut journal_bytes, bytes) != bytes);
         let mut stored = flush(progress.clone(), has_advanced).await;
-        if stored.is_ok() && progress.is_catching_up() && node.has_caught_up(&cluster, id) {
+        if stored.is_ok()
+            && progress.is_catching_up()
+            && node.has_caught_up(&cluster, id, &progress)
+        {
             stored = progress.caught_up();
         }
         if let Some(error) = stored.as_ref().err().filter(|_| !is_failing) {
@@ -84,10 +87,12 @@ impl NodeState {
     }
 
     /// Whether every replica that the current configuration assigns to this broker votes again.
-    fn has_caught_up(&self, cluster: &Cluster, node: u32) -> bool {
+    fn has_caught_up(&self, cluster: &Cluster, node: u32, progress: &ProgressRecord) -> bool {
         let Some(config) = cluster.config() else { return false };
         let metadata = config.member(METADATA_PARTITION, node).map(|_| METADATA_PARTITION);
-        let mut groups = config.partitions_of(node).map(|(id, _)| id).chain(metadata);
-        groups.all(|id| self.raft(id).is_some_and(|raft| raft.may_vote()))
+        let mut groups = config.partitions_of(node).map(|(id, _)| id).chain(metadata).peekable();
+        // An empty broker without replicas has needed no quorum, so it may yet meet a witness of its predecessor.
+        (groups.peek().is_some() || progress.is_rolled_back())
+            && groups.all(|id| self.raft(id).is_some_and(|raft| raft.may_vote()))
     }
 }
