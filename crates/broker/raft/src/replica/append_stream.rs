@@ -2,12 +2,13 @@
 //!
 //! Each request is sent as soon as openraft produces it, until the window is full. Responses are
 //! yielded in request order, whatever their arrival order. The first failure ends the stream;
-//! openraft handles it and opens a new one.
+//! openraft handles it and opens a new one. A stream also ends where the log is purged.
 
 use std::collections::VecDeque;
 
 use futures::future::{BoxFuture, OptionFuture};
 use futures::{FutureExt, Stream, StreamExt};
+use openraft::LogIdOptionExt;
 use openraft::errors::{NetworkError, RPCError, Unreachable};
 use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult};
 
@@ -76,6 +77,10 @@ where
                 Step::Send(None) => self.input = None,
                 Step::Send(Some(request)) => {
                     let has_entries = !request.entries.is_empty();
+                    if !has_entries && self.is_purged(request.prev_log_id.next_index()) {
+                        // openraft would repeat this request for ever. Between streams it adopts the new position.
+                        self.input = None;
+                    }
                     if let Some(request) = self.notices.pass(request, has_entries)
                         && let Err(error) = self.send(request)
                     {
@@ -89,6 +94,10 @@ where
                 }
             }
         }
+    }
+
+    fn is_purged(&self, index: u64) -> bool {
+        index < (self.target.network.first_index)()
     }
 
     fn has_room(&self) -> bool {

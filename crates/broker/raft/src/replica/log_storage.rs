@@ -197,7 +197,12 @@ impl RaftLogReader<TypeConfig> for LogReader {
         start: u64,
         end: u64,
     ) -> Result<Vec<Entry>, io::Error> {
-        self.read(start, end, skep_env::knob!(limits::RAFT_APPEND_BYTES))
+        match self.read(start, end, skep_env::knob!(limits::RAFT_APPEND_BYTES)) {
+            // Only a stale replication stream asks for purged entries, and an error would stop the replica (ADR 7).
+            // openraft now sends an append without entries, at which `append_stream` ends the stream.
+            Err(_) if start < self.first_index() => Ok(Vec::new()),
+            result => result,
+        }
     }
 
     async fn entries_stream<RB>(

@@ -37,6 +37,8 @@ pub(crate) struct Network {
     pub(crate) timeouts: RaftTimeouts,
     pub(crate) hold: ElectionHold,
     pub(crate) quiescence: Arc<Quiescence>,
+    /// The index of the first entry of this replica's log.
+    pub(crate) first_index: Arc<dyn Fn() -> u64 + Send + Sync>,
 }
 
 /// The way to one node.

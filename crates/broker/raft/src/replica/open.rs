@@ -142,6 +142,7 @@ impl RaftReplication {
             .then(|| StandaloneLog::new(stream, log.appender(), committer.clone()));
         let machine = StateMachine { committer, snapshots: snapshots.clone() };
         let quiescence = Arc::new(Quiescence::new(timeouts));
+        let network_reader = reader.clone();
         let network = Network {
             peers: settings.peers.clone(),
             tasks: settings.tasks,
@@ -149,6 +150,7 @@ impl RaftReplication {
             timeouts,
             hold: hold.clone(),
             quiescence: quiescence.clone(),
+            first_index: Arc::new(move || network_reader.first_index()),
         };
         let config = timing::config(name, timeouts, !alone).map_err(refused)?;
         let raft = Raft::new(node_id, config, network, log, machine).await.map_err(refused)?;

@@ -220,6 +220,7 @@ mod tests {
             timeouts: RaftTimeouts::TEST,
             quiescence: Arc::new(Quiescence::new(RaftTimeouts::TEST)),
             hold: ElectionHold::new(Duration::ZERO),
+            first_index: Arc::new(|| 0),
         };
         let target = Target { node_id: 2, network, sends_heartbeats: false };
         let vote = new_vote(1, 1, true);

@@ -53,7 +53,8 @@ impl Follower {
         let (peers, tasks) = (Arc::new(self.clone()), Arc::new(LocalTasks));
         let (timeouts, hold) = (RaftTimeouts::TEST, ElectionHold::new(Duration::ZERO));
         let quiescence = Arc::new(Quiescence::new(timeouts));
-        let network = Network { peers, tasks, random, timeouts, hold, quiescence };
+        let first_index = Arc::new(|| 0);
+        let network = Network { peers, tasks, random, timeouts, hold, quiescence, first_index };
         Target { node_id: 2, network, sends_heartbeats: false }
     }
 
@@ -138,5 +139,27 @@ async fn the_first_reply_that_is_no_success_ends_the_stream() {
         let error = replies.next().await.unwrap().unwrap_err();
         assert_eq!(matches!(error, RPCError::Unreachable(_)), waits, "{error}");
         assert!(replies.next().await.is_none());
+    }
+}
+
+#[tokio::test]
+async fn a_stream_ends_where_the_log_is_purged() {
+    for (first_index, sent) in [(87, limits::RAFT_WINDOW_REQUESTS), (88, 1)] {
+        let follower = Follower::default();
+        let mut target = follower.target();
+        target.network.first_index = Arc::new(move || first_index);
+        let requests = futures::stream::repeat_with(|| AppendEntriesRequest {
+            vote: new_vote(1, 1, true),
+            prev_log_id: Some(new_log_id(1, 86)),
+            entries: Vec::new(),
+            leader_commit: None,
+        });
+        let mut replies = Box::pin(pipeline(target, requests));
+        assert!(replies.next().now_or_never().is_none());
+        assert_eq!(follower.sent(), sent);
+        follower.reply(0, success());
+        assert_eq!(replies.next().await.unwrap().unwrap(), Ok(Some(new_log_id(1, 86))));
+        let has_ended = matches!(replies.next().now_or_never(), Some(None));
+        assert_eq!(has_ended, sent == 1);
     }
 }

@@ -225,6 +225,11 @@ fn a_backup_has_the_unsent_records_after_a_move() {
 }
 
 #[test]
+fn a_leader_survives_a_stale_stream_that_reads_purged_entries() {
+    holds("the-log-is-purged-behind-a-stale-stream");
+}
+
+#[test]
 fn every_file_is_read() {
     let folder = format!("{}/scenarios", env!("CARGO_MANIFEST_DIR"));
     let mut count = 0;
