@@ -75,8 +75,9 @@ async fn keep_linked(cluster: Arc<Cluster>, id: u32) {
             let is_newer = result.as_ref().is_ok_and(|theirs| theirs.config_version > version);
             ignored = if is_newer { ignored + 1 } else { 0 };
             if matches!(result, Err(HandshakeError::Unreachable(_) | HandshakeError::Refused(_))) {
-                address_index = address_index.wrapping_add(1);
-                cluster.forget_advertised(id);
+                // An advertised address is the only candidate, and takes no turn from the others.
+                address_index = address_index.wrapping_add(usize::from(addresses.len() > 1));
+                cluster.forget_advertised(id, address);
                 cluster.forget_claim(id);
             }
             attempts.note(&cluster, address, result);

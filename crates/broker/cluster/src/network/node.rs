@@ -339,9 +339,9 @@ impl Cluster {
         self.wake(id).notify_one();
     }
 
-    /// Discards a broker's advertised address after a failed attempt.
-    pub(super) fn forget_advertised(&self, id: u32) {
-        self.advertised.lock().remove(&id);
+    /// Discards a broker's advertised address after a failed attempt, unless it has advertised another one meanwhile.
+    pub(super) fn forget_advertised(&self, id: u32, failed: &str) {
+        self.advertised.lock().retain(|broker, address| *broker != id || address != failed);
     }
 
     /// Makes every dialler retry at once.
