@@ -49,6 +49,11 @@ impl NodeArgs {
         copied
             .map_err(|error| Failure::Local(format!("cannot copy the data of {name}: {error}")))?;
         readiness::wait(context, readiness::TIMEOUT).await?;
+        let progress = snapshot.join(PROGRESS);
+        if progress.exists() && files::read_json::<Value>(&progress).is_none() {
+            let path = progress.display();
+            return Err(Failure::Local(format!("cannot read {path}; take the snapshot again")));
+        }
         if let Some(tick) = last_tick(&snapshot, "/own") {
             self.await_witnesses(context, tick).await?;
         }
