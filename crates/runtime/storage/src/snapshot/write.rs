@@ -27,6 +27,7 @@ impl NewFile {
         let file = disk
             .open(&unfinished, OpenMode::Create)
             .and_then(|file| file.set_len(0).map(|()| file))
+            .inspect_err(|_| drop(disk.remove(&unfinished)))
             .map_err(|error| at(&unfinished, "make", error))?;
         Ok(Self { path: path.to_owned(), unfinished, file, bytes: 0 })
     }
@@ -43,7 +44,7 @@ impl NewFile {
         self.file.sync_data().map_err(|error| at(&self.unfinished, "flush", error))
     }
 
-    fn publish(self, disk: &dyn Disk) -> Result<(), SnapshotError> {
+    fn publish(&self, disk: &dyn Disk) -> Result<(), SnapshotError> {
         self.flush()?;
         let folder = self.path.parent().unwrap_or(Path::new("."));
         disk.rename(&self.unfinished, &self.path)
@@ -52,7 +53,7 @@ impl NewFile {
     }
 
     fn discard(&self, disk: &dyn Disk) {
-        // Best effort: a leftover is overwritten by the next one of this name.
+        // Best effort: an erasure reports a leftover, and the next start removes it.
         drop(disk.remove(&self.unfinished));
     }
 }
@@ -61,7 +62,7 @@ impl NewFile {
 /// only when it is complete and durable.
 ///
 /// # Errors
-/// When the state cannot be read or the disk fails; then no file is left.
+/// When the state cannot be read or the disk fails; then no unfinished file is left.
 pub fn write(
     disk: &dyn Disk,
     path: &Path,
@@ -69,17 +70,10 @@ pub fn write(
     meta: &[u8],
 ) -> Result<SnapshotInfo, SnapshotError> {
     let mut file = NewFile::create(disk, path)?;
-    match write_content(&mut |bytes| file.append(bytes), view, meta) {
-        Ok(entries) => {
-            let bytes = file.bytes;
-            file.publish(disk)?;
-            Ok(SnapshotInfo { meta: meta.to_vec(), entries, bytes })
-        }
-        Err(error) => {
-            file.discard(disk);
-            Err(error)
-        }
-    }
+    let entries = write_content(&mut |bytes| file.append(bytes), view, meta)
+        .and_then(|entries| file.publish(disk).map(|()| entries))
+        .inspect_err(|_| file.discard(disk))?;
+    Ok(SnapshotInfo { meta: meta.to_vec(), entries, bytes: file.bytes })
 }
 
 /// Writes all tables of a view, as of one point in time, to whatever takes bytes in order; they are
@@ -194,16 +188,12 @@ impl SnapshotReceiver {
     /// Checks the whole and gives it its name.
     ///
     /// # Errors
-    /// When pieces are missing, damaged or in the wrong order, or the disk fails; then no file is
-    /// left.
+    /// When pieces are missing, damaged or in the wrong order, or the disk fails; then no
+    /// unfinished file is left.
     pub fn finish(self) -> Result<SnapshotInfo, SnapshotError> {
         let checked = self.file.flush().and_then(|()| verify(&*self.disk, &self.file.unfinished));
-        match checked {
-            Ok(info) => self.file.publish(&*self.disk).map(|()| info),
-            Err(error) => {
-                self.file.discard(&*self.disk);
-                Err(error)
-            }
-        }
+        checked
+            .and_then(|info| self.file.publish(&*self.disk).map(|()| info))
+            .inspect_err(|_| self.file.discard(&*self.disk))
     }
 }
