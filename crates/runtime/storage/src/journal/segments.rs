@@ -62,6 +62,8 @@ pub(super) struct Reserves {
     segment_bytes: u32,
     ballast_bytes: u64,
     spares: Vec<Spare>,
+    /// Spares that could be neither written nor removed.
+    failed: Vec<PathBuf>,
     next_spare: u64,
     ballast: bool,
 }
@@ -80,6 +82,7 @@ impl Reserves {
             segment_bytes,
             ballast_bytes,
             spares: Vec::new(),
+            failed: Vec::new(),
             next_spare: 1,
             ballast: ballast_bytes == 0,
         };
@@ -163,6 +166,12 @@ impl Reserves {
             disk.remove(&spare_path(&self.folder, used.number))?;
             self.spares.remove(at);
         }
+        while let Some(path) = self.failed.last() {
+            match disk.remove(path) {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+                _ => self.failed.pop(),
+            };
+        }
         Ok(())
     }
 
@@ -213,7 +222,9 @@ impl Reserves {
             if !is_full(&error) {
                 // Nobody knows what is in this file, and nobody needs to: the next attempt takes another.
                 self.spares.pop();
-                drop(disk.remove(&path));
+                if disk.remove(&path).is_err() {
+                    self.failed.push(path);
+                }
             }
             return Err(error);
         }
@@ -264,4 +275,28 @@ fn reserve(disk: &dyn Disk, path: &Path, bytes: u64) -> io::Result<Arc<dyn DiskF
         drop(disk.remove(path));
     }
     result
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_env::{DiskOperation, FaultyDisk, MemoryDisk};
+
+    use super::*;
+
+    #[test]
+    fn an_erasure_removes_a_spare_that_could_be_neither_written_nor_removed() {
+        let (disk, folder) = (FaultyDisk::new(Arc::new(MemoryDisk::new())), Path::new("/journal"));
+        disk.create_dir(folder).unwrap();
+        reserve(&disk, &spare_path(folder, 1), 4096).unwrap().set_len(4096).unwrap();
+        let names = disk.list(folder).unwrap();
+        let mut reserves = Reserves::find(&disk, folder, &names, 4096, 0).unwrap();
+        disk.faults().fail_nth(DiskOperation::Write, 1, io::ErrorKind::Other);
+        disk.faults().fail_nth(DiskOperation::Remove, 1, io::ErrorKind::Other);
+        let header =
+            SegmentHeader { number: 1, segment_bytes: 4096, previous_end: 0, previous_chain: 0 };
+        assert!(reserves.start_segment(&disk, header, |_| {}).is_err());
+        assert_eq!(disk.list(folder).unwrap(), names);
+        reserves.remove_used_spares(&disk).unwrap();
+        assert_eq!(disk.list(folder).unwrap(), [""; 0]);
+    }
 }
