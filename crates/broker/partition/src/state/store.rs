@@ -57,9 +57,8 @@ impl Store {
         };
         let is_complete = self.stored_meta()?.is_some();
         if !is_complete && self.received().map_err(|error| failed(&error))? {
-            return self.install().map_err(|error| failed(&error));
-        }
-        if !is_complete {
+            self.install().map_err(|error| failed(&error))?;
+        } else if !is_complete {
             // Tables without metadata are the remains of an incomplete write.
             self.tables.clear().map_err(|error| failed(&error))?;
         }
@@ -188,9 +187,11 @@ impl SnapshotStore for Store {
             disk.create_dir(&folder)?;
             let number = exports.fetch_add(1, Ordering::Relaxed);
             let path = folder.join(format!("{EXPORTED}{number}.snapshot"));
-            snapshot::write(&*disk, &path, &*view, &meta).map_err(io::Error::other)?;
+            let written = snapshot::write(&*disk, &path, &*view, &meta).map_err(io::Error::other);
             drop(view);
-            let file = disk.open(&path, OpenMode::Read)?;
+            let file = written
+                .and_then(|_| disk.open(&path, OpenMode::Read))
+                .inspect_err(|_| drop(disk.remove(&path)))?;
             Ok(Box::new(ExportedFile { disk, path, file, offset: 0 }) as Box<dyn Read + Send>)
         });
         Ok(Some(CheckpointView { replication_meta: stored.replication, open }))
@@ -218,7 +219,7 @@ impl SnapshotStore for Store {
         self.disk.remove(&path)
     }
 
-    fn discard_received(&self) -> io::Result<()> {
+    fn discard_received(&self) -> io::Result<bool> {
         // The next start repeats an installation that has failed halfway.
         let is_complete = self.stored_meta().map_err(io::Error::other)?.is_some();
         let is_unused =
@@ -226,7 +227,8 @@ impl SnapshotStore for Store {
         self.names()?
             .into_iter()
             .filter(is_unused)
-            .try_for_each(|it| self.disk.remove(&self.snapshots.join(it)))
+            .try_for_each(|it| self.disk.remove(&self.snapshots.join(it)))?;
+        Ok(!self.received()?)
     }
 }
 
@@ -270,7 +272,7 @@ pub struct Checkpoint {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use skep_env::MemoryDisk;
+    use skep_env::{DiskOperation, FaultyDisk, MemoryDisk};
     use skep_storage::MemoryStore;
 
     use crate::state::position::Processed;
@@ -344,9 +346,43 @@ mod tests {
         let mut batch = WriteBatch::new();
         batch.put(1, "half", "way");
         there.tables.commit_part(batch).unwrap();
+        there.disk.open(&there.snapshots.join("exported.0.snapshot"), OpenMode::Create).unwrap();
         there.recover().unwrap();
         assert_eq!(there.stored_meta().unwrap().unwrap(), meta);
         assert_eq!(there.get(1, b"half").unwrap(), None);
+        assert_eq!(there.names().unwrap(), [""; 0]);
+    }
+
+    fn take_checkpoint(store: &Store) {
+        let entry = EntryId { term: 1, index: 4 };
+        let meta = StoredMeta { entry, replication: Vec::new(), engine: Vec::new() };
+        store.tables.commit(WriteBatch::new(), &meta.encode()).unwrap();
+    }
+
+    #[test]
+    fn a_failed_export_leaves_no_file() {
+        use DiskOperation::{Open, Rename, SetLen, SyncData, SyncDir, Write};
+        let failures = [Open, SetLen, Write, SyncData, Rename, SyncDir].map(|it| (it, 1));
+        for (operation, nth) in failures.into_iter().chain([(Open, 2)]) {
+            let disk = FaultyDisk::new(Arc::new(MemoryDisk::new()));
+            let (faults, folder) = (disk.faults(), PathBuf::from("/snapshots"));
+            disk.create_dir(&folder).unwrap();
+            let store = Store::new(Arc::new(MemoryStore::new()), Arc::new(disk), folder);
+            take_checkpoint(&store);
+            faults.fail_nth(operation, nth, io::ErrorKind::Other);
+            assert!((store.view().unwrap().unwrap().open)().is_err(), "{operation:?} {nth}");
+            assert_eq!(store.names().unwrap(), [""; 0], "{operation:?} {nth}");
+        }
+    }
+
+    #[test]
+    fn an_unused_snapshot_stays_until_the_first_checkpoint() {
+        let (here, there) = (store(), store());
+        take_checkpoint(&here);
+        receive(&there, here.view().unwrap().unwrap());
+        assert!(!there.discard_received().unwrap());
+        take_checkpoint(&there);
+        assert!(there.discard_received().unwrap());
         assert_eq!(there.names().unwrap(), [""; 0]);
     }
 

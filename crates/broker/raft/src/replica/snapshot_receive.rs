@@ -58,7 +58,8 @@ impl SnapshotReceive {
         if Arc::strong_count(&self.lease) == 1 {
             self.transfer = None;
             match self.store.discard_received() {
-                Ok(()) => self.abandoned_at = None,
+                Ok(true) => self.abandoned_at = None,
+                Ok(false) => {}
                 Err(error) => tracing::warn!(%error, "cannot remove an abandoned snapshot"),
             }
         }

@@ -53,12 +53,12 @@ pub trait SnapshotStore: Send + Sync {
     /// When the bytes are no snapshot, or the store cannot be written.
     fn install(&self) -> io::Result<()>;
 
-    /// Removes a received snapshot, complete or not, that will not be installed.
+    /// Removes a received snapshot, complete or not, that will not be installed. Returns false if it has to stay for now.
     ///
     /// # Errors
     /// When the disk fails.
-    fn discard_received(&self) -> io::Result<()> {
-        Ok(())
+    fn discard_received(&self) -> io::Result<bool> {
+        Ok(true)
     }
 }
 
