@@ -27,6 +27,8 @@ pub struct LogCopy {
     folder: PathBuf,
     /// The files, as `END` by `FIRST`. They overlap only until the first of two can be removed.
     files: Mutex<BTreeMap<u64, u64>>,
+    /// The names that a failed write may have left on the disk.
+    leftovers: Mutex<Vec<String>>,
 }
 
 impl LogCopy {
@@ -48,7 +50,7 @@ impl LogCopy {
                 None => disk.remove(&folder.join(name))?,
             }
         }
-        Ok(Self { disk, folder, files: Mutex::new(files) })
+        Ok(Self { disk, folder, files: Mutex::new(files), leftovers: Mutex::default() })
     }
 
     /// Whether no entry is copied.
@@ -83,12 +85,20 @@ impl LogCopy {
         let end = first + entries.len() as u64;
         self.disk.create_dir(&self.folder)?;
         let name = name(first, end);
+        self.remove_leftovers()?;
         replace_file(&*self.disk, &self.folder, &name, &bytes).inspect_err(|_| {
-            // An erasure would not notice a file that is not listed.
-            drop(self.remove_file(&format!("{name}.part")));
-            drop(self.remove_file(&name));
+            self.leftovers.lock().extend([format!("{name}.part"), name.clone()]);
+            drop(self.remove_leftovers());
         })?;
         self.files.lock().insert(first, end);
+        Ok(())
+    }
+
+    /// Removes the files of failed writes. They are not listed, so an erasure would not notice them.
+    pub(super) fn remove_leftovers(&self) -> io::Result<()> {
+        let mut leftovers = self.leftovers.lock();
+        leftovers.iter().try_for_each(|name| self.remove_file(name))?;
+        leftovers.clear();
         Ok(())
     }
 
@@ -246,6 +256,19 @@ mod tests {
             assert_eq!((file_count(), copy.starts()), (1, vec![9]), "{operation:?} {nth}");
             assert_eq!(copy.read(9, 20, 1_000).unwrap(), entries(9..12));
         }
+    }
+
+    #[test]
+    fn a_failed_cleanup_is_retried() {
+        let disk = FaultyDisk::new(Arc::new(MemoryDisk::new()));
+        let faults = disk.faults();
+        let copy = LogCopy::open(Arc::new(disk), Path::new("/p")).unwrap();
+        faults.fail_nth(DiskOperation::SyncData, 1, io::ErrorKind::Other);
+        faults.fail_nth(DiskOperation::Remove, 1, io::ErrorKind::Other);
+        copy.add(3, &entries(3..6)).unwrap_err();
+        assert_eq!(copy.disk.list(&copy.folder).unwrap().len(), 1);
+        copy.remove_leftovers().unwrap();
+        assert_eq!(copy.disk.list(&copy.folder).unwrap(), [""; 0]);
     }
 
     #[test]

@@ -81,6 +81,7 @@ impl RaftReplication {
         is_wanted: fn(&Bytes) -> bool,
     ) -> std::io::Result<bool> {
         let is_wanted = |entry| is_wanted(&batch_of(entry).1);
+        self.reader.copy.get().map_or(Ok(()), |it| it.remove_leftovers())?;
         for first in self.reader.copy.get().map(|it| it.starts()).unwrap_or_default() {
             for (index, bytes) in (first..).zip(self.reader.read_copy(first, end, usize::MAX)?) {
                 if is_wanted(types::decode(index, bytes)?) {
