@@ -1,5 +1,6 @@
 //! A backup store in a folder that all nodes share.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -39,6 +40,27 @@ impl FolderStore {
         Ok(names)
     }
 
+    fn remove(&self, path: &Path) -> io::Result<()> {
+        match self.disk.remove(path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            other => other,
+        }
+    }
+
+    /// Removes the leftovers of interrupted writes, up to a sequence number. No listing shows them, so they would
+    /// outlive the retention.
+    fn remove_unfinished(&self, folder: &Path, last: u64) -> io::Result<()> {
+        let names = match self.disk.list(folder) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            other => other?,
+        };
+        names
+            .iter()
+            .filter(|name| name.ends_with(UNFINISHED))
+            .filter(|name| sequence_number(name).is_some_and(|it| it <= last))
+            .try_for_each(|name| self.remove(&folder.join(name)))
+    }
+
     fn create_at(&self, path: PathBuf) -> io::Result<Box<dyn NewFile>> {
         let mut unfinished = path.clone();
         unfinished.as_mut_os_string().push(UNFINISHED);
@@ -58,6 +80,11 @@ impl FolderStore {
     fn open_at(&self, path: &Path) -> io::Result<Box<dyn Read + Send>> {
         Ok(Box::new(FileReader { file: self.disk.open(path, OpenMode::Read)?, offset: 0 }))
     }
+}
+
+/// The number that begins the name of a file of the archive: a log position, a time or a backup id.
+fn sequence_number(name: &str) -> Option<u64> {
+    name.split_once('-')?.0.parse().ok()
 }
 
 impl ArchiveStore for FolderStore {
@@ -87,12 +114,17 @@ impl ArchiveStore for FolderStore {
     }
 
     fn remove_files(&self, keys: Vec<String>) -> io::Result<()> {
-        keys.iter().try_for_each(|key| {
-            match self.disk.remove(&self.folder.join(ARCHIVE).join(key)) {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-                other => other,
-            }
-        })
+        let archive = self.folder.join(ARCHIVE);
+        let mut newest = BTreeMap::<&str, u64>::new();
+        for (folder, name) in keys.iter().filter_map(|key| key.rsplit_once('/')) {
+            let Some(number) = sequence_number(name) else { continue };
+            newest.entry(folder).and_modify(|it| *it = number.max(*it)).or_insert(number);
+        }
+        // First, so that the next call repeats it after a failure.
+        for (folder, last) in newest {
+            self.remove_unfinished(&archive.join(folder), last)?;
+        }
+        keys.iter().try_for_each(|key| self.remove(&archive.join(key)))
     }
 }
 
@@ -144,10 +176,7 @@ impl BackupStore for FolderStore {
     fn delete(&self, id: BackupId, first: &str) -> io::Result<()> {
         let folder = self.folder.join(id.to_string());
         self.disk.list(&folder)?;
-        match self.disk.remove(&folder.join(first)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            other => other?,
-        }
+        self.remove(&folder.join(first))?;
         self.disk.sync_dir(&folder)?;
         remove_tree(&*self.disk, &folder)?;
         self.disk.sync_dir(&self.folder)
@@ -234,6 +263,19 @@ mod tests {
             let gone = store.delete(9, "manifest.json").unwrap_err();
             assert_eq!(gone.kind(), io::ErrorKind::NotFound);
         }
+    }
+
+    #[test]
+    fn an_interrupted_archive_file_is_removed_with_its_successor() {
+        let disk = Arc::new(MemoryDisk::new());
+        let store = FolderStore::new(disk.clone(), "/backups");
+        store.create_file("log/7-a").unwrap().finish().unwrap();
+        let _interrupted = store.create_file("log/8-a").unwrap();
+        store.create_file("log/9-a").unwrap().finish().unwrap();
+        let in_progress = store.create_file("log/10-a").unwrap();
+        store.remove_files(vec!["log/9-a".to_owned(), "log/7-a".to_owned()]).unwrap();
+        in_progress.finish().unwrap();
+        assert_eq!(disk.list(&Path::new("/backups").join(ARCHIVE).join("log")).unwrap(), ["10-a"]);
     }
 
     #[test]
