@@ -31,11 +31,16 @@ impl FolderStore {
         self.folder.join(id.to_string()).join(name)
     }
 
+    /// The entries of a folder, including unfinished files.
+    fn entries(&self, folder: &Path) -> io::Result<Vec<String>> {
+        match self.disk.list(folder) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+            other => other,
+        }
+    }
+
     fn names(&self, folder: &Path) -> io::Result<Vec<String>> {
-        let mut names = match self.disk.list(folder) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-            other => other?,
-        };
+        let mut names = self.entries(folder)?;
         names.retain(|name| !name.ends_with(UNFINISHED));
         Ok(names)
     }
@@ -50,11 +55,7 @@ impl FolderStore {
     /// Removes the leftovers of interrupted writes, up to a sequence number. No listing shows them, so they would
     /// outlive the retention.
     fn remove_unfinished(&self, folder: &Path, last: u64) -> io::Result<()> {
-        let names = match self.disk.list(folder) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-            other => other?,
-        };
-        names
+        self.entries(folder)?
             .iter()
             .filter(|name| name.ends_with(UNFINISHED))
             .filter(|name| sequence_number(name).is_some_and(|it| it <= last))
