@@ -260,6 +260,9 @@ pub const STATE_CHECK_DELAY: std::time::Duration = std::time::Duration::from_sec
 /// Shortest time between two automatic resynchronisations of a replica: each costs redundancy for a while.
 pub(crate) const RESYNC_PAUSE: std::time::Duration = std::time::Duration::from_secs(3_600);
 
+/// Keys that a new incarnation skips at least if the counter is ahead of the clock: four months of 100 000 keys a second.
+pub(crate) const KEY_FALLBACK_JUMP: u64 = 1 << 40;
+
 /// Keys that a new leader skips at least: twice the records that its predecessor may have in flight, which leaves room
 /// for a last round.
 pub(crate) const LEADER_KEY_GAP: u64 = 1 << 16;

@@ -176,7 +176,7 @@ impl Replicas {
             membership: self.restrict(member.id, membership),
             forced: self.forced(member.id),
             epoch: self.epoch(member.id),
-            restart: self.restart(),
+            keys: self.key_policy(),
             is_rolled_back: self.is_rolled_back(),
             first_command: self.first_command(member.id),
             peers: self.peers(member.id),
@@ -230,7 +230,6 @@ impl Replicas {
         Some(Epoch {
             incarnation: incarnation.id,
             started_ms: incarnation.lineage.started_ms,
-            key_floor: incarnation.key_floor(),
             cut: takeover.map(|it| it.position),
             may_be_superseded: takeover.is_some_and(|it| it.may_be_superseded),
         })
@@ -242,8 +241,18 @@ impl Replicas {
         cluster.is_some_and(|it| it.parts.progress.as_ref().is_some_and(|it| it.is_rolled_back()))
     }
 
+    fn key_policy(&self) -> KeyPolicy {
+        let incarnation = self.parts.data.incarnation.current().unwrap_or_default();
+        KeyPolicy {
+            incarnation: incarnation.id,
+            floor: incarnation.key_floor(),
+            is_replicated: self.parts.cluster.is_some(),
+            restart: self.restart(),
+        }
+    }
+
     /// This node's start, unless it has founded the cluster with it.
-    pub(crate) fn restart(&self) -> Option<Restart> {
+    fn restart(&self) -> Option<Restart> {
         let (data, node) = (&self.parts.data, self.parts.config.node_id);
         let is_founder = data.is_new && data.incarnation.stored().claim.is_original(node);
         restart_at(self.started_ms).filter(|_| !is_founder)
@@ -294,7 +303,7 @@ struct ReplicaSetup {
     membership: InitialMembership,
     forced: Option<ForcedMembership>,
     epoch: Option<Epoch>,
-    restart: Option<Restart>,
+    keys: KeyPolicy,
     is_rolled_back: bool,
     first_command: Option<Command>,
     peers: Arc<dyn Peers>,
@@ -403,11 +412,7 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
         round_bytes_max: skep_env::knob!(ROUND_BYTES_MAX)
             .min(parts.data.journal.entry_bytes_max() / 2),
         feeds,
-        keys: KeyPolicy {
-            floor: setup.epoch.map_or(0, |epoch| epoch.key_floor),
-            is_replicated: parts.cluster.is_some(),
-            restart: setup.restart,
-        },
+        keys: setup.keys,
         first_command: setup.first_command,
         feature_level: Box::new(move || features.effective()),
         on_protected_state: Box::new(move || {

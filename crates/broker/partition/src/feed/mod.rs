@@ -19,7 +19,7 @@ mod run;
 mod shared;
 mod status;
 mod timelines;
-mod values;
+pub(crate) mod values;
 
 pub use backlog::Backlog;
 pub use cursor::{ReadError, accepted_entries, is_relevant};

@@ -205,21 +205,22 @@ impl Feeds {
         }
     }
 
-    /// Starts the leader-only readers. `state` returns their replicated positions and values. `restart` is the
-    /// partition's highest key and the time of this broker's restart. Returns the command that has to be the first of the term.
+    /// Starts the leader-only readers with their replicated positions and values. `key_floor` is the partition's in this
+    /// incarnation. `restart` is its highest key and the time of this broker's restart. Returns the command that has to
+    /// precede all others of the term.
     pub(crate) fn lead(
         &self,
-        state: impl FnOnce() -> (Vec<ReaderRecord>, Vec<ReaderRecord>),
+        (positions, rows): (Vec<ReaderRecord>, Vec<ReaderRecord>),
+        key_floor: u64,
         restart: Option<(Key, i64)>,
     ) -> Option<Command> {
         let running = self.0.as_ref()?;
-        let (positions, rows) = state();
         running.shared.positions.take_over(&positions);
         let as_of = running.shared.log.head().borrow().end;
         let exported = positions.iter().map(|it| it.position).max().unwrap_or(0);
         // An exporter may return after this start.
         let is_exported = running.has_exporters || !positions.is_empty() || !rows.is_empty();
-        let mut values = ReaderValues { as_of, rows, exported, proposed: None };
+        let mut values = ReaderValues { as_of, rows, exported, key_floor, proposed: None };
         if let Some(restart) = restart.filter(|_| is_exported) {
             // The readers meet the same error, and do not start.
             values.proposed = after_restart(&values, &running.shared.store, running.epoch, restart)

@@ -43,8 +43,6 @@ pub struct Epoch {
     pub incarnation: u64,
     /// Its start, in epoch milliseconds.
     pub started_ms: i64,
-    /// The counter above which it issues keys.
-    pub key_floor: u64,
     /// The last position that a forced reconfiguration has kept, if this broker knows it.
     pub cut: Option<u64>,
     /// A lost leader may have exported other records at the positions before the cut.
@@ -143,7 +141,8 @@ impl Cursor {
                 cut = cut.min(self.values.exported);
             }
             let earliest = read(&self.values)?.as_slice().last().map_or(0, |last| last.cut + 1);
-            self.begin_timeline((cut.max(earliest), epoch.key_floor), now_ms, incarnation).await?;
+            let start = (cut.max(earliest), self.values.key_floor);
+            self.begin_timeline(start, now_ms, incarnation).await?;
         }
         self.timelines = read(&self.values)?;
         Ok(())

@@ -1,4 +1,4 @@
-//! Replicated values of leader-only readers: timelines and dead letters.
+//! Replicated values of a partition's leaders: timelines, dead letters and key floors.
 //!
 //! A value is a READER row with a reserved name: `note` holds its bytes and `next_entry` its version. The engine accepts
 //! only rising versions, so a delayed write cannot replace a later one. Every release replays such rows.
@@ -22,6 +22,8 @@ pub(super) struct ReaderValues {
     pub(super) rows: Vec<ReaderRecord>,
     /// The highest replicated position of any leader-only reader.
     pub(super) exported: u64,
+    /// The counter above which the partition issues keys in this incarnation.
+    pub(super) key_floor: u64,
     /// The timeline that the leader has begun with its first command.
     pub(super) proposed: Option<ReaderRecord>,
 }
@@ -29,23 +31,36 @@ pub(super) struct ReaderValues {
 impl ReaderValues {
     /// The values of one owner, by key.
     pub(super) fn of(&self, owner: &str) -> BTreeMap<u64, Bytes> {
-        let prefix = format!("{READER_VALUE_PREFIX}{owner}/");
-        let rows = self.rows.iter().filter(|row| !row.note.is_empty());
-        rows.filter_map(|row| {
-            Some((row.name.strip_prefix(&prefix)?.parse().ok()?, row.note.clone()))
-        })
-        .collect()
+        let prefix = prefix_of(owner);
+        self.rows.iter().filter_map(|row| value(row, &prefix)).collect()
     }
 }
 
+/// Removes the values of one owner from `rows`, and returns them by key.
+pub(crate) fn take(rows: &mut Vec<ReaderRecord>, owner: &str) -> BTreeMap<u64, Bytes> {
+    let prefix = prefix_of(owner);
+    let taken = rows.extract_if(.., |row| row.name.starts_with(&prefix));
+    taken.filter_map(|row| value(&row, &prefix)).collect()
+}
+
+fn prefix_of(owner: &str) -> String {
+    format!("{READER_VALUE_PREFIX}{owner}/")
+}
+
+/// The key and the bytes of a row with this prefix, unless its value was deleted.
+fn value(row: &ReaderRecord, prefix: &str) -> Option<(u64, Bytes)> {
+    let key = row.name.strip_prefix(prefix)?.parse().ok()?;
+    (!row.note.is_empty()).then(|| (key, row.note.clone()))
+}
+
 /// The row of a value.
-pub(super) fn row(owner: &str, key: u64, version: u64, note: Bytes) -> ReaderRecord {
-    let name = format!("{READER_VALUE_PREFIX}{owner}/{key}");
+pub(crate) fn row(owner: &str, key: u64, version: u64, note: Bytes) -> ReaderRecord {
+    let name = format!("{}{key}", prefix_of(owner));
     ReaderRecord { name, next_entry: version, position: 0, note }
 }
 
 /// The command that writes a row.
-pub(super) fn command(row: ReaderRecord) -> Command {
+pub(crate) fn command(row: ReaderRecord) -> Command {
     Command::new(NO_KEY, Payload::Reader(ReaderIntent::Acknowledge, row))
 }
 

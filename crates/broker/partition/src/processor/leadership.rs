@@ -36,8 +36,9 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         self.metrics.leader.set(1.0);
         skep_env::simulation::probe("leader.elected", self.parts.id, term);
         self.leading = Some(term);
-        let (keys, counter) = (self.parts.keys, self.engine.key_counter());
+        let (counter, mut values) = (self.engine.key_counter(), self.engine.reader_values());
         let level = (self.parts.feature_level)();
+        let (keys, floor) = self.parts.keys.of_partition(counter, &mut values, level);
         self.key_floor = keys.floor_of_term(counter, term, level);
         self.nothing_due_at_ms = None;
         self.parts.status.set_position(self.applied.position);
@@ -46,10 +47,9 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         self.parts.status.set_leading(Some(term));
         let restart =
             keys.restart_at(level).map(|it| (key::compose(self.parts.id, counter), it.at_ms));
-        let timeline =
-            self.parts.feeds.lead(|| (self.engine.readers(), self.engine.reader_values()), restart);
+        let timeline = self.parts.feeds.lead((self.engine.readers(), values), keys.floor, restart);
         let first = self.parts.first_command.clone().filter(|_| counter <= keys.floor);
-        self.first_commands = timeline.into_iter().chain(first).collect();
+        self.first_commands = [timeline, floor, first].into_iter().flatten().collect();
     }
 
     /// Steps down as leader of any term up to `term`. The uncommitted state is discarded and its effects are never

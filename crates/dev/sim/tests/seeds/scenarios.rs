@@ -261,3 +261,8 @@ fn the_power_fails_after_a_failed_checkpoint_of_a_view() {
 fn a_change_is_accepted_after_the_fault_phase() {
     holds("a-change-is-accepted-after-the-fault-phase");
 }
+
+#[test]
+fn a_restore_while_the_keys_are_ahead_of_the_clock_reuses_none() {
+    holds("a-restore-while-the-keys-are-ahead-of-the-clock");
+}
