@@ -30,6 +30,8 @@ pub(crate) struct Hooks {
     failures: RefCell<BTreeMap<(u32, &'static str), Range<u64>>>,
     /// The replicas that have installed a snapshot, and have not fetched a history since.
     unfetched: RefCell<BTreeSet<(NodeId, u32)>>,
+    /// The last index of each replica's checkpoint.
+    checkpoints: RefCell<BTreeMap<(NodeId, u32), u64>>,
 }
 
 impl Hooks {
@@ -44,6 +46,10 @@ impl Hooks {
 
     pub(crate) fn unfetched(&self) -> BTreeSet<(NodeId, u32)> {
         self.unfetched.borrow().clone()
+    }
+
+    pub(crate) fn checkpoint_index(&self, node: NodeId, partition: u32) -> u64 {
+        self.checkpoints.borrow().get(&(node, partition)).copied().unwrap_or(0)
     }
 
     pub(crate) fn overlaps(&self) -> RefMut<'_, Overlaps> {
@@ -111,6 +117,9 @@ impl Simulator for Hooks {
         let Some((probe, node)) = Probe::named(name).zip(acting_node()) else { return };
         let hit = Hit { probe, node: NodeId(node), partition, value };
         self.overlaps().observe(hit);
+        if matches!(probe, Probe::SnapshotInstalled | Probe::CheckpointStored) {
+            self.checkpoints.borrow_mut().insert((hit.node, partition), value);
+        }
         if probe == Probe::SnapshotInstalled {
             self.unfetched.borrow_mut().insert((hit.node, partition));
         } else if probe == Probe::HistoryFetched {

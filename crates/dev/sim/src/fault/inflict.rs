@@ -227,7 +227,7 @@ async fn disks(injector: &Injector, fault: &Fault, lasting: Duration) {
             outages.damage(NodeId(*node));
             cluster.disk(NodeId(*node)).flip_bit("journal");
         }
-        Fault::DamageView { node } => {
+        Fault::DamageView { node } if !has_last_copy(cluster, NodeId(*node)) => {
             crash(cluster, outages, NodeId(*node), Crash::Kill, Instant::now() + lasting);
             cluster.node(NodeId(*node)).view.damage();
         }

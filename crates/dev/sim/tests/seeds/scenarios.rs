@@ -266,3 +266,8 @@ fn a_change_is_accepted_after_the_fault_phase() {
 fn a_restore_while_the_keys_are_ahead_of_the_clock_reuses_none() {
     holds("a-restore-while-the-keys-are-ahead-of-the-clock");
 }
+
+#[test]
+fn damage_spares_the_last_complete_history() {
+    holds("damage-spares-the-last-complete-history");
+}
