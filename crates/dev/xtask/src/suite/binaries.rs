@@ -45,6 +45,8 @@ impl Binary {
     pub(super) fn emulated(&self, emulator: &[&str]) -> Command {
         let mut command = Command::new(emulator[0]);
         command.args(&emulator[1..]).arg(&self.executable);
+        // For tests that start their own binary again.
+        command.env("SKEP_EMULATOR", emulator.join(" "));
         self.configure(command, true)
     }
 

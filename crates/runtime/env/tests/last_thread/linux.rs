@@ -15,7 +15,7 @@ pub(crate) fn main() {
     if std::env::args().any(|argument| argument == CHILD) {
         child();
     }
-    let mut child = Command::new(std::env::current_exe().expect("this program"))
+    let mut child = this_program()
         .arg(CHILD)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -39,6 +39,17 @@ pub(crate) fn main() {
     assert!(!process.signal(Signal::Resume).expect("allowed"), "nobody is left");
     child.wait().expect("it is there to be waited for: its id was not used again");
     println!("a process has ended when its last thread has: ok");
+}
+
+/// Without `binfmt_misc`, a binary of another architecture starts only through its emulator.
+fn this_program() -> Command {
+    let program = std::env::current_exe().expect("this program");
+    let emulator = std::env::var("SKEP_EMULATOR").unwrap_or_default();
+    let mut words = emulator.split_whitespace();
+    let Some(first) = words.next() else { return Command::new(program) };
+    let mut command = Command::new(first);
+    command.args(words).arg(program);
+    command
 }
 
 /// Ends the first thread, says so from another, and waits there until nobody writes to it any more.
