@@ -78,6 +78,10 @@ pub const ARCHIVE_SEGMENT_BYTES: usize = 4 * 1024 * 1024;
 /// Segments of a partition after which a new full backup is taken: five list requests, and 3.5 days at the default interval.
 pub const ARCHIVE_CHAIN_SEGMENTS_MAX: u64 = 5_000;
 
+/// Age of a full backup after which the next backup is a full one too, in milliseconds: increments keep the data of
+/// their base in the store, erased data included.
+pub const BACKUP_BASE_AGE_MS_MAX: u64 = 7 * 24 * 3_600_000;
+
 /// Largest restore point or document change set, in bytes: the names of a million removed documents.
 pub const ARCHIVE_METADATA_BYTES_MAX: u64 = 128 * 1024 * 1024;
 

@@ -45,6 +45,11 @@ impl Summary {
     pub(crate) fn is_completed(&self) -> bool {
         self.state == BackupState::Completed
     }
+
+    /// Whether it is young enough for another increment. A date far in the future says nothing about its age.
+    pub(crate) fn is_recent_base(&self, now_ms: i64) -> bool {
+        self.created_at_ms.is_some_and(|it| it.abs_diff(now_ms) <= limits::BACKUP_BASE_AGE_MS_MAX)
+    }
 }
 
 /// The cluster's own backups among these, oldest first.

@@ -336,7 +336,8 @@ impl Driver {
         let failed = |error| BackupError::store(&error);
         let own = self.catalog.own();
         let base = own.iter().rfind(|it| it.is_completed() && it.is_base);
-        let base = base.filter(|_| rules.has_markers && !order.is_full).map(|it| it.id);
+        let base = base.filter(|_| rules.has_markers && !order.is_full);
+        let base = base.filter(|it| it.is_recent_base(rules.now_ms)).map(|it| it.id);
         (request.base_backup_id, request.is_base) = (base, rules.has_markers && base.is_none());
         for id in (order.id..=u64::MAX).take(limits::BACKUP_CLAIMS_MAX) {
             request.checkpoint_id = Some(match base {

@@ -7,8 +7,8 @@ use skep_backup::{
     BackupSettings, PointQuery, StoppedSettings, back_up_stopped, find_restore_point,
     restore_manifest, verify,
 };
-use skep_broker_api::{ARCHIVE, Archiving, Environment};
-use skep_env::{Clock, OsDisk, SystemClock};
+use skep_broker_api::{ARCHIVE, Archiving, Environment, NodeClock};
+use skep_env::{Clock, ControlledClock, OsDisk, SystemClock};
 
 use super::*;
 use crate::view::{found, in_folder, mixed_work};
@@ -29,6 +29,15 @@ impl Site {
     }
 
     async fn start(&self, name: &str, is_continuous: Option<bool>) -> RunningNode {
+        self.start_in(Environment::system(), name, is_continuous).await
+    }
+
+    async fn start_in(
+        &self,
+        env: Environment,
+        name: &str,
+        is_continuous: Option<bool>,
+    ) -> RunningNode {
         let interval = Duration::from_millis(200);
         let archiving = is_continuous.map(|is_continuous| Archiving { interval, is_continuous });
         let config = BrokerConfig {
@@ -38,7 +47,7 @@ impl Site {
             backups: BackupSettings { archiving, ..BackupSettings::default() },
             ..in_folder(&self.path(name), &self.path("backups"))
         };
-        RunningNode::start(config, Environment::system()).await.unwrap()
+        RunningNode::start(config, env).await.unwrap()
     }
 
     async fn restored(&self, id: u64) -> RunningNode {
@@ -156,6 +165,31 @@ async fn no_backup_builds_on_a_missing_or_damaged_file() {
         verify(&site.store, base + 2, &scratch, &machine).await.unwrap();
     }
     broker.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_base_is_renewed_after_a_week_or_if_its_date_is_far_ahead() {
+    let site = Site::new();
+    for (id, day, base) in [
+        (1, 0, None),
+        (2, 6, Some(1)),
+        (3, 8, None),
+        (4, 14, Some(3)),
+        (5, 400, None),
+        (6, 15, None),
+        (7, 16, Some(6)),
+    ] {
+        let clock = Arc::new(ControlledClock::new(Arc::new(SystemClock)));
+        clock.advance(day * 86_400_000);
+        let env = Environment { clock: NodeClock::Free(clock), ..Environment::system() };
+        let broker = site.start_in(env, "data", Some(false)).await;
+        if id == 1 {
+            deploy(&broker).await;
+        }
+        work(&broker, 2).await;
+        assert_eq!(back_up(&broker, id).await, base, "day {day}");
+        broker.shutdown().await;
+    }
 }
 
 /// Waits for a restore point that has everything up to now, and returns its time.
