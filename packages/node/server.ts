@@ -48,9 +48,14 @@ export class Skep {
     return new Skep(supervisor, logEntry);
   }
 
-  /** The `config` of a client from `@camunda8/orchestration-cluster-api`. */
+  /** The configuration of a client from `@camunda8/orchestration-cluster-api` or `@camunda8/sdk`. */
   get clientConfig() {
-    return { CAMUNDA_REST_ADDRESS: this.restUrl, CAMUNDA_AUTH_STRATEGY: "NONE" } as const;
+    return {
+      CAMUNDA_REST_ADDRESS: this.restUrl,
+      CAMUNDA_AUTH_STRATEGY: "NONE",
+      ZEEBE_REST_ADDRESS: this.restUrl,
+      ZEEBE_GRPC_ADDRESS: `grpc://${this.grpcAddress}`,
+    } as const;
   }
 
   /** The server's time. */

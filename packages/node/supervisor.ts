@@ -2,7 +2,11 @@
 import { spawn } from "node:child_process";
 import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
+import { clearInterval, setInterval } from "node:timers";
 import { binary, SUPERVISOR } from "./binary.js";
+
+/** A listener for `disconnect` would keep the process alive. */
+const RUNNER_POLL_MS = 200;
 
 export class Supervisor {
   /** The log entry with the addresses, or nothing if the server ends before it. */
@@ -34,6 +38,13 @@ export class Supervisor {
         resolve(undefined);
       });
     });
+    if (process.connected) this.stopWithRunner();
+  }
+
+  /** A forked worker, such as Vitest's, can outlive a runner that was killed. */
+  private stopWithRunner(): void {
+    const poll = setInterval(() => process.connected || this.stop(), RUNNER_POLL_MS).unref();
+    void this.ended.then(() => clearInterval(poll));
   }
 
   /** Lets Node exit while the server runs, which ends the server too. */

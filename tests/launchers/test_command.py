@@ -5,9 +5,11 @@ import os
 import re
 import shlex
 import signal
+import subprocess
 import sys
 import termios
 
+import psutil
 import pytest
 from project import ROOT, TIMEOUT_SECONDS, package, read_until
 
@@ -45,12 +47,13 @@ def test_forwards_sigint(project):
         assert server.wait() == 0
 
 
-def test_ctrl_c_shuts_down_gracefully(project):
+@pytest.mark.parametrize("is_redirected", [False, True])
+def test_ctrl_c_shuts_down_gracefully(project, is_redirected):
     terminal, device = os.openpty()
-    streams = {"stdin": device, "stdout": device}
+    streams = {"stdin": subprocess.DEVNULL if is_redirected else device, "stdout": device}
 
     def attach():
-        fcntl.ioctl(0, termios.TIOCSCTTY, 0)
+        fcntl.ioctl(1, termios.TIOCSCTTY, 0)
 
     with (
         open(terminal) as screen,
@@ -60,6 +63,26 @@ def test_ctrl_c_shuts_down_gracefully(project):
         read_until(screen, READY)
         os.write(terminal, b"\x03")
         assert server.wait() == 0
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="macOS always uses UTF-8")
+def test_never_corrupts_an_argument(project):
+    for locale in ["C", "C.UTF-8"]:
+        is_rejected = locale == "C" and project.skep[0] == "java"
+        status, expected = (1, "LC_ALL=C.UTF-8") if is_rejected else (2, "Müller")
+        assert expected in project.run(
+            *project.skep, "Müller", env={"LC_ALL": locale}, status=status
+        )
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs setsid")
+def test_java_removes_its_binary_after_sigkill_of_the_group(java):
+    with java.start(*java.skep, *SERVE, "--in-memory") as server:
+        read_until(server.stdout, READY)
+        children = psutil.Process(server.pid).children(recursive=True)
+        os.killpg(server.pid, signal.SIGKILL)
+        psutil.wait_procs(children, TIMEOUT_SECONDS)
+    assert list(java.temporary.glob("skep*")) == []
 
 
 def test_python_runs_with_pipx(python, tmp_path):

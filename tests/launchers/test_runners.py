@@ -47,6 +47,30 @@ def test_node_supports_other_runners(node, runner, command):
     assert "2 passed" in node.run("npx", "--no", "--", *command)
 
 
+def test_node_configures_the_camunda_sdk(node, developer_env):
+    node.run("npm", "install", "--ignore-scripts", "--no-audit", "@camunda8/sdk@8.8.13")
+    url = developer_env["ZEEBE_REST_ADDRESS"]
+    env = {"ZEEBE_REST_ADDRESS": url, "ZEEBE_GRPC_ADDRESS": url.replace("http", "grpc")}
+    assert "3 clients connected" in node.run("node", "sdk.cjs", env=env)
+
+
+@pytest.mark.parametrize(
+    ("project", "command"),
+    [("python", [".venv/bin/python", "forking.py"]), ("node", ["node", "forking.mjs"])],
+    indirect=["project"],
+)
+def test_a_worker_that_outlives_its_runner_keeps_no_server(project, command):
+    with project.start(*command) as runner:
+        read_until(runner.stdout, "worker started")
+        children = psutil.Process(runner.pid).children(recursive=True)
+        [server] = [it for it in children if it.name() == "skep"]
+        runner.kill()
+        try:
+            server.wait(EXIT_TIMEOUT_SECONDS)
+        finally:
+            os.killpg(runner.pid, signal.SIGKILL)
+
+
 def test_java_fails_the_test_after_a_failed_reset(java):
     output = java.run(*java.test, "-Dtest=FailingReset", status=1)
     assert "Skep rejected POST /actuator/cluster/purge" in output

@@ -10,6 +10,7 @@ from contextlib import closing, suppress
 from datetime import UTC, datetime, timedelta
 from http.client import HTTPConnection, HTTPException
 from typing import Self
+from weakref import WeakSet
 
 from .cli import BINARY
 
@@ -17,6 +18,19 @@ from .cli import BINARY
 TIMEOUT_SECONDS = 60
 
 _ADDRESS = re.compile(r'"(grpc|rest|management)":"([^"]+)"')
+
+_supervisors: WeakSet[subprocess.Popen[bytes]] = WeakSet()
+
+
+def _disown_supervisors() -> None:
+    """A forked process that held their pipes would keep the servers alive after a kill."""
+    for supervisor in _supervisors:
+        assert supervisor.stdin
+        supervisor.stdin.close()
+    _supervisors.clear()
+
+
+os.register_at_fork(after_in_child=_disown_supervisors)
 
 
 class SkepError(Exception):
@@ -42,6 +56,7 @@ class Skep:
             # Ctrl-C in a debugger must not reach the server.
             start_new_session=True,
         )
+        _supervisors.add(self._supervisor)
         addresses = self._read_addresses()
         self.grpc_address = addresses["grpc"]
         self.rest_url = f"http://{addresses['rest']}"
@@ -74,8 +89,8 @@ class Skep:
         self._request("DELETE", "clock")
 
     def stop(self) -> None:
-        """End the server and wait for it."""
-        if self._supervisor.returncode is None:
+        """End the server and wait for it. A forked process leaves it to its parent."""
+        if self._supervisor in _supervisors and self._supervisor.returncode is None:
             self._request_stop()
             self._log += self._supervisor.communicate()[0].decode(errors="replace")
 
@@ -87,7 +102,7 @@ class Skep:
 
     def _request_stop(self) -> None:
         assert self._supervisor.stdin
-        # Closing the pipe is not enough if a forked process has inherited it.
+        # Closing the pipe is not enough if native code has forked and inherited it.
         with suppress(BrokenPipeError):
             self._supervisor.stdin.write(b"\n")
 

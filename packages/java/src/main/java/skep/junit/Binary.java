@@ -10,6 +10,7 @@ import java.util.Locale;
 /** A temporary copy of the binary. The cleaner deletes it on close, or when the JVM is killed. */
 record Binary(Path path, Process cleaner) implements Closeable {
   private static final String CLEANER = "trap '' HUP INT TERM; read -r _; rm -rf -- \"$0\"";
+  private static final Path SETSID = Path.of("/usr/bin/setsid");
 
   static Binary extract() throws IOException {
     try (var content = Binary.class.getResourceAsStream("native/" + platform() + "/skep")) {
@@ -19,8 +20,7 @@ record Binary(Path path, Process cleaner) implements Closeable {
                 + ". Use the package for this platform, the container image, or WSL on Windows.");
       }
       var folder = Files.createTempDirectory("skep-").toAbsolutePath();
-      var cleaner = new ProcessBuilder("/bin/sh", "-c", CLEANER, folder.toString()).start();
-      var binary = new Binary(folder.resolve("skep"), cleaner);
+      var binary = new Binary(folder.resolve("skep"), startCleaner(folder));
       try {
         Files.copy(content, binary.path);
         Files.setPosixFilePermissions(binary.path, PosixFilePermissions.fromString("rwx------"));
@@ -30,6 +30,15 @@ record Binary(Path path, Process cleaner) implements Closeable {
       }
       return binary;
     }
+  }
+
+  private static Process startCleaner(Path folder) throws IOException {
+    var builder = new ProcessBuilder("/bin/sh", "-c", CLEANER, folder.toString());
+    // In a session of its own, it survives a SIGKILL of the process group. macOS has no setsid.
+    if (Files.isExecutable(SETSID)) {
+      builder.command().add(0, SETSID.toString());
+    }
+    return builder.start();
   }
 
   /** The npm package has the same folders, so these are Node's names. */

@@ -19,6 +19,8 @@ final class Supervisor {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   Supervisor(Path binary, List<String> flags, Map<String, String> env) throws IOException {
+    Encoding.check(flags);
+    Encoding.check(env.values());
     var builder = new ProcessBuilder("/bin/sh", "-c", script(), "skep", binary.toString());
     builder.command().addAll(flags);
     builder.environment().keySet().retainAll(List.of("PATH", "TMPDIR"));

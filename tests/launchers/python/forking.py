@@ -1,0 +1,11 @@
+import os
+import signal
+
+from skep_bpmn import Skep
+
+with Skep() as skep:
+    if os.fork() == 0:
+        skep.stop()
+        skep.reset()
+        print("worker started", flush=True)
+    signal.pause()
