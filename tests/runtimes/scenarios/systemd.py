@@ -88,6 +88,21 @@ def a_backup_that_the_sandbox_prevents_names_the_cause(machine: Machine) -> None
             expect_in("is complete", machine.run(BACKUP))
 
 
+def a_backup_and_a_restore_as_root_warn_of_their_files(machine: Machine) -> None:
+    store = "--backup-dir /srv/offline"
+    machine.run("systemctl stop skep; install --directory --owner=skep /srv/offline /srv/restored")
+    create = f"skep backup create {store} --data-dir /var/lib/skep 2>&1"
+    expect_in("chown -R", machine.run(create))
+    backup = machine.run("ls /srv/offline")
+    restore = f"skep restore {store} --backup-id {backup} --data-dir /srv/restored 2>&1"
+    expect_in("chown -R", machine.run(restore))
+    error = machine.run(f"sudo -u skep skep backup list {store}", status=7)
+    expect_in(f"/srv/offline/{backup}", error)
+    machine.run("chown -R skep: /srv/offline; rm -r /srv/restored/*")
+    expect_not_in("chown", machine.run(f"sudo -u skep {restore}"))
+    machine.run("systemctl start skep")
+
+
 def an_upgrade_restarts_it_and_keeps_settings_and_data(machine: Machine) -> None:
     machine.run("""
         dpkg-deb --raw-extract skep_*.deb /tmp/next
@@ -151,6 +166,7 @@ if __name__ == "__main__":
             the_journal_has_no_hints_for_a_terminal,
             config_check_rejects_a_read_only_backup_folder,
             a_backup_that_the_sandbox_prevents_names_the_cause,
+            a_backup_and_a_restore_as_root_warn_of_their_files,
             an_upgrade_restarts_it_and_keeps_settings_and_data,
             purging_stops_it_and_keeps_the_data,
         )

@@ -35,7 +35,7 @@ impl FolderStore {
     fn entries(&self, folder: &Path) -> io::Result<Vec<String>> {
         match self.disk.list(folder) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-            other => other,
+            other => other.map_err(denied_at(folder)),
         }
     }
 
@@ -48,7 +48,7 @@ impl FolderStore {
     fn remove(&self, path: &Path) -> io::Result<()> {
         match self.disk.remove(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            other => other,
+            other => other.map_err(denied_at(path)),
         }
     }
 
@@ -65,8 +65,8 @@ impl FolderStore {
     fn create_at(&self, path: PathBuf) -> io::Result<Box<dyn NewFile>> {
         let mut unfinished = path.clone();
         unfinished.as_mut_os_string().push(UNFINISHED);
-        self.disk.create_dir(parent(&path))?;
-        let file = self.disk.open(&unfinished, OpenMode::Create)?;
+        self.disk.create_dir(parent(&path)).map_err(denied_at(parent(&path)))?;
+        let file = self.disk.open(&unfinished, OpenMode::Create).map_err(denied_at(&path))?;
         file.set_len(0)?;
         Ok(Box::new(FolderFile {
             disk: self.disk.clone(),
@@ -79,7 +79,18 @@ impl FolderStore {
     }
 
     fn open_at(&self, path: &Path) -> io::Result<Box<dyn Read + Send>> {
-        Ok(Box::new(FileReader { file: self.disk.open(path, OpenMode::Read)?, offset: 0 }))
+        let file = self.disk.open(path, OpenMode::Read).map_err(denied_at(path))?;
+        Ok(Box::new(FileReader { file, offset: 0 }))
+    }
+}
+
+/// Adds the path to a denied access: one backup of another user blocks the whole store.
+fn denied_at(path: &Path) -> impl FnOnce(io::Error) -> io::Error {
+    move |error| match error.kind() {
+        kind @ io::ErrorKind::PermissionDenied => {
+            io::Error::new(kind, format!("{}: {error}", path.display()))
+        }
+        _ => error,
     }
 }
 
@@ -240,7 +251,7 @@ impl std::fmt::Debug for FolderStore {
 
 #[cfg(test)]
 mod tests {
-    use skep_env::MemoryDisk;
+    use skep_env::{DiskOperation, FaultyDisk, MemoryDisk};
 
     use super::*;
 
@@ -277,6 +288,16 @@ mod tests {
         store.remove_files(vec!["log/9-a".to_owned(), "log/7-a".to_owned()]).unwrap();
         in_progress.finish().unwrap();
         assert_eq!(disk.list(&Path::new("/backups").join(ARCHIVE).join("log")).unwrap(), ["10-a"]);
+    }
+
+    #[test]
+    fn a_denied_access_names_the_file() {
+        let disk = FaultyDisk::new(Arc::new(MemoryDisk::new()));
+        disk.faults().fail_always(DiskOperation::Open, io::ErrorKind::PermissionDenied);
+        let error =
+            FolderStore::new(Arc::new(disk), "/backups").get(7, "request.json").unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::PermissionDenied);
+        assert!(error.to_string().starts_with("/backups/7/request.json: "), "{error}");
     }
 
     #[test]

@@ -14,6 +14,7 @@ mod hints;
 mod limits;
 mod models;
 mod output;
+mod ownership;
 #[cfg(all(test, feature = "lab", target_os = "linux"))]
 mod reference;
 mod scratch;

@@ -121,8 +121,8 @@ pub enum DataDirError {
 
     /// It cannot be written to.
     #[error(
-        "cannot write to the data folder {}: {source}; give this user write permission, or use \
-         another folder (--data-dir)",
+        "cannot write to the data folder {}: {source}; give this user write permission for it \
+         and all its files, which may be root's after a restore, or use another folder (--data-dir)",
         .path.display()
     )]
     NotWritable {

@@ -17,6 +17,7 @@ use skep_server as server;
 use super::backup::store::StoreArgs;
 use crate::failure::Failure;
 use crate::output::Format;
+use crate::ownership::warn_of_root_files;
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -174,6 +175,7 @@ impl RestoreArgs {
         let machine = Environment::system();
         let restoring = restore_manifest(&*store, manifest, &settings, &machine);
         let restored = server::runtime()?.block_on(restoring).map_err(refused)?;
+        warn_of_root_files(&data_dir);
         let partitions: Vec<String> = restored.partitions.keys().map(ToString::to_string).collect();
         let sentence = format!(
             "{source} is restored to {}: partition(s) {} for node {}, replication factor {}.",

@@ -1,6 +1,6 @@
 //! `skep backup create --data-dir`: a backup of stopped brokers.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde_json::json;
@@ -15,6 +15,7 @@ use super::store::{StoreArgs, refused};
 use super::verify::scratch_in;
 use crate::failure::Failure;
 use crate::output::Format;
+use crate::ownership::warn_of_root_files;
 
 #[derive(Debug, Args)]
 pub(super) struct StoppedArgs {
@@ -91,6 +92,9 @@ impl StoppedArgs {
             eprintln!(
                 "warning: the backup has no documents from a shared store; name the cluster's store with --documents-url or --documents-dir"
             );
+        }
+        if let Some(folder) = store.location() {
+            warn_of_root_files(Path::new(&folder));
         }
         let sentence = format!(
             "Backup {id} is complete: {partitions} partition(s), {} bytes.",
