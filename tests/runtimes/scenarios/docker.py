@@ -45,6 +45,12 @@ def an_arbitrary_user_with_group_0_can_run_it(machine: Machine) -> None:
     stop_and_remove(machine)
 
 
+def the_ipv6_wildcard_is_healthy_on_a_network_without_ipv6(machine: Machine) -> None:
+    machine.run(f"{RUN} --detach --name skep --env SKEP_BIND=:: {IMAGE}")
+    wait_until_healthy(machine, "skep")
+    stop_and_remove(machine)
+
+
 def the_demo_runs_in_a_read_only_container(machine: Machine) -> None:
     output = machine.run(f"{RUN} --rm {IMAGE} demo --orders 4")
     expect_in("Every order that was started has finished", output)
@@ -120,6 +126,7 @@ if __name__ == "__main__":
             the_commands_of_the_manual_start_a_healthy_container,
             it_stops_cleanly_and_a_new_container_has_the_data,
             an_arbitrary_user_with_group_0_can_run_it,
+            the_ipv6_wildcard_is_healthy_on_a_network_without_ipv6,
             the_demo_runs_in_a_read_only_container,
             compose_starts_three_brokers_with_authentication,
             a_broker_killed_under_load_restarts_and_nothing_is_lost,

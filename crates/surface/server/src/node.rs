@@ -1,6 +1,6 @@
 //! A running server: broker, gateway and ports, wired together.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -503,9 +503,16 @@ pub fn reachable(address: SocketAddr) -> SocketAddr {
     if !address.ip().is_unspecified() {
         return address;
     }
-    let ip = match address.ip() {
-        std::net::IpAddr::V4(_) => std::net::Ipv4Addr::LOCALHOST.into(),
-        std::net::IpAddr::V6(_) => std::net::Ipv6Addr::LOCALHOST.into(),
+    // Without `::1`, as in Docker's default network, a listener on `::` still serves IPv4.
+    let ip = if address.is_ipv6() && has_ipv6_loopback() {
+        Ipv6Addr::LOCALHOST.into()
+    } else {
+        Ipv4Addr::LOCALHOST.into()
     };
     SocketAddr::new(ip, address.port())
+}
+
+fn has_ipv6_loopback() -> bool {
+    let error = UdpSocket::bind((Ipv6Addr::LOCALHOST, 0)).err();
+    error.is_none_or(|it| it.kind() != std::io::ErrorKind::AddrNotAvailable)
 }
