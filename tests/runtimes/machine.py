@@ -1,7 +1,6 @@
 """The virtual machine. Its files are in the working directory, which main.py prepares."""
 
 import json
-import os
 import socket
 import subprocess
 from collections.abc import Iterator
@@ -20,8 +19,9 @@ KERNEL_ARGUMENTS = (
     "root=/dev/vda rw console=ttyS0 net.ifnames=0 panic=-1 mitigations=off no_timer_check "
     f"norandmaps systemd.default_timeout_start_sec={TIMEOUT_SECONDS}"
 )
+# No KVM: inside some virtual machines /dev/kvm opens, but the guest stops during its boot.
 QEMU_ARGUMENTS = f"""
-    -nodefaults -no-reboot -display none -serial stdio -m {MEMORY}
+    -accel tcg -nodefaults -no-reboot -display none -serial stdio -m {MEMORY}
     -kernel rootfs/vmlinuz -initrd rootfs/initrd.img -device virtio-rng-pci
     -drive file=disk.qcow2,if=virtio -drive file=payload.raw,if=virtio,format=raw,readonly=on
     -nic tap,ifname=tap0,script=no,downscript=no,model=virtio-net-pci
@@ -44,9 +44,7 @@ class Machine:
         self.cpus = cpus
 
     def power_on(self) -> None:
-        has_kvm = os.access("/dev/kvm", os.R_OK | os.W_OK)
-        cpu = "-accel kvm -cpu host" if has_kvm else "-accel tcg"
-        arguments = [*cpu.split(), *QEMU_ARGUMENTS, "-append", KERNEL_ARGUMENTS]
+        arguments = [*QEMU_ARGUMENTS, "-append", KERNEL_ARGUMENTS]
         self.qemu = host.start("qemu-system-x86_64", "-smp", str(self.cpus), *arguments)
         wait_for("the guest's SSH port", self.has_booted)
 
