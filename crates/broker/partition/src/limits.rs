@@ -283,3 +283,7 @@ pub(crate) const CHECKPOINT_FLUSH_POLL_MS: u64 = 10;
 /// How long a write stall delays new work before it rejects it, in microseconds: longer than a large transaction of the
 /// view, and far below the timeouts of clients.
 pub(crate) const WRITE_STALL_US_MAX: u64 = 2_000_000;
+
+/// Journal that a broker retains for replicas that are absent or slow, in multiples of the log between two checkpoints:
+/// 1 GiB. A longer log takes more time to replay than a snapshot and the missed history take to transfer.
+pub(crate) const RETAINED_CHECKPOINTS_MAX: u64 = 32;

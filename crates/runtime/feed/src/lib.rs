@@ -130,6 +130,10 @@ pub trait Feed: Send {
     /// The reader needs nothing before this place any more, whatever happens to it.
     fn acknowledge(&self, place: Place);
 
+    /// Asks to keep the log from these entry indexes on, for the readers of other replicas; 0 where the index is unknown.
+    /// It replaces the last request. The log's byte budget, a full disk and erasure take precedence.
+    fn retain_for_replicas(&self, _next_entries: Vec<u64>) {}
+
     /// Withdraws all acknowledgements, so that the log is retained while the reader starts over.
     fn rewind(&self) {}
 

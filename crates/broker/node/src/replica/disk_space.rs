@@ -13,7 +13,6 @@ use std::sync::{Arc, OnceLock};
 use parking_lot::Mutex;
 use skep_broker_api::RESTORE_FOLDER;
 use skep_env::{Clock, Disk, OpenMode};
-use skep_feed::{Readers, RunsOn};
 use skep_partition::limits::{SPACE_MARGIN_BYTES, SPACE_RESERVE_BYTES};
 use skep_partition::{AdmissionLevel, DiskBudget, PendingBytes};
 use skep_protocol::PartitionId;
@@ -72,21 +71,20 @@ impl DiskUsage {
         })
     }
 
-    /// Adds a view that is on the same disk to the budget.
-    pub(crate) fn share_with(self: &Arc<Self>, view: &View, readers: &Readers) {
+    /// Adds a view that is on the same disk to the budget. `retains_log`: exporters or other replicas may hold the log.
+    pub(crate) fn share_with(self: &Arc<Self>, view: &View, retains_log: bool) {
         self.view.get_or_init(|| view.clone());
-        let has_exporters = readers.iter().any(|reader| reader.runs_on() == RunsOn::Leaders);
         // The view may outlive the node.
         let (needed, transient) = (Arc::downgrade(self), Arc::downgrade(self));
         view.share_disk(
             Arc::new(move || needed.upgrade().map_or(0, |it| it.pending_bytes())),
-            Arc::new(move || transient.upgrade().map_or(0, |it| it.transient_bytes(has_exporters))),
+            Arc::new(move || transient.upgrade().map_or(0, |it| it.transient_bytes(retains_log))),
         );
     }
 
-    /// Bytes of snapshots in transit, of the other data of an online restore, and of log that exporters may hold: all but
+    /// Bytes of snapshots in transit, of the other data of an online restore, and of log that may be retained: all but
     /// the current segment.
-    fn transient_bytes(&self, has_exporters: bool) -> u64 {
+    fn transient_bytes(&self, retains_log: bool) -> u64 {
         let children = |folder: PathBuf| {
             let names = self.disk.list(&folder).unwrap_or_default();
             names.into_iter().map(move |name| folder.join(name))
@@ -98,7 +96,7 @@ impl DiskUsage {
             .flat_map(|path| self.disk.open(&path, OpenMode::Read)?.len_bytes());
         let log = self.journal.disk_bytes().saturating_sub(self.journal.segment_bytes());
         let restores = self.tree_bytes(&self.folder.join(RESTORE_FOLDER));
-        sizes.sum::<u64>() + restores + if has_exporters { log } else { 0 }
+        sizes.sum::<u64>() + restores + if retains_log { log } else { 0 }
     }
 
     fn tree_bytes(&self, path: &Path) -> u64 {
@@ -350,7 +348,7 @@ mod tests {
             (5, AdmissionLevel::Freeing),
         ] {
             let space = space(free * MB);
-            space.share_with(&view, &Readers::new());
+            space.share_with(&view, false);
             assert_eq!(space.watch(1, Arc::new(Stored(90 * MB))).budget(of(0)).admits, admits);
         }
     }

@@ -110,7 +110,9 @@ impl Replicas {
         let space =
             DiskUsage::new(data.disk.clone(), data.folder.clone(), data.journal.clone(), clock);
         if let Some(view) = &parts.config.view {
-            space.share_with(view, &parts.config.readers);
+            let has_exporters =
+                parts.config.readers.iter().any(|it| it.runs_on() == skep_feed::RunsOn::Leaders);
+            space.share_with(view, has_exporters || parts.cluster.is_some());
             let features = data.features.clone();
             view.follow_feature_level(move || features.effective());
             if let Some(cluster) = &parts.cluster {

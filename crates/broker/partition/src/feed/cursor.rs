@@ -314,6 +314,10 @@ impl Feed for Cursor {
         self.shared.positions.acknowledge(&self.name, place, None);
     }
 
+    fn retain_for_replicas(&self, next_entries: Vec<u64>) {
+        *self.shared.replicas.lock() = next_entries;
+    }
+
     fn rewind(&self) {
         self.shared.positions.rewind(&self.name);
     }

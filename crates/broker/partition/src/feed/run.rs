@@ -143,8 +143,9 @@ impl Feeds {
         let positions = Arc::new(ReaderPositions::open(partition, readers, store)?);
         let values = Arc::<Mutex<ReaderValues>>::default();
         let status = Arc::new(FeedStatus::new(log.clone(), stream.clone()));
-        let store = store.clone();
-        let shared = Shared { partition, log, positions, journal, stream, status, store, inbox };
+        let (store, replicas) = (store.clone(), Arc::default());
+        let shared =
+            Shared { partition, log, positions, replicas, journal, stream, status, store, inbox };
         let (alive, ended) = mpsc::channel(1);
         for reader in readers {
             let handle = LogReaderHandle {
@@ -247,6 +248,16 @@ impl Feeds {
         let positions =
             self.0.as_ref().map(|running| running.shared.positions.for_checkpoint(&leader_rows()));
         positions.unwrap_or_else(CheckpointedPositions::none)
+    }
+
+    /// The first entry from which another replica can still catch up, at or after `floor` and within `bytes_max` of journal.
+    pub(crate) fn needed_by_replicas(&self, floor: u64, bytes_max: u64) -> Option<u64> {
+        let Shared { replicas, stream, status, .. } = &self.0.as_ref()?.shared;
+        let start = status.log_start().max(floor);
+        let fits = |next: u64| stream.bytes_from(next).max(stream.pinned_bytes(next)) <= bytes_max;
+        let replicas = replicas.lock().clone();
+        let next_entries = replicas.into_iter().map(|next| if next == 0 { start } else { next });
+        next_entries.filter(|next| *next >= start && fits(*next)).min()
     }
 
     /// The log that leader-only readers still need, according to these READER rows.

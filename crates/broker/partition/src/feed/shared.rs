@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_protocol::PartitionId;
 use skep_storage::StreamHandle;
 
@@ -18,6 +19,8 @@ pub(super) struct Shared {
     pub(super) partition: PartitionId,
     pub(super) log: Arc<CommittedLog>,
     pub(super) positions: Arc<ReaderPositions>,
+    /// See [`skep_feed::Feed::retain_for_replicas`].
+    pub(super) replicas: Arc<Mutex<Vec<u64>>>,
     pub(super) journal: Arc<dyn OlderLog>,
     pub(super) stream: StreamHandle,
     pub(super) status: Arc<FeedStatus>,

@@ -9,6 +9,7 @@ use skep_protocol::EntryId;
 use skep_raft::Replication;
 
 use crate::handle::{CheckpointError, Inbox};
+use crate::limits;
 use crate::metrics::seconds;
 use crate::processor::event_loop::{Partition, Step};
 use crate::state::{Checkpoint, CheckpointedPositions, Committed, StateChanges, StateMachine};
@@ -77,6 +78,8 @@ pub(super) struct Checkpoints {
     purged: Option<(EntryId, u64)>,
     /// When an idle partition last looked for log to compact.
     idle_purge_us: u64,
+    /// An erasure needs the entries before this index compacted, even if an absent replica lacks them.
+    erased_before: u64,
 }
 
 /// Pause after a checkpoint that failed, in microseconds.
@@ -96,6 +99,7 @@ impl Checkpoints {
             has_failed: false,
             purged: None,
             idle_purge_us: now_us,
+            erased_before: 0,
         }
     }
 
@@ -198,10 +202,22 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         let is_stored = self.in_flight.is_empty() && self.is_checkpointed();
         let Some(entry) = self.checkpoints.last.filter(|_| is_stored) else { return Ok(()) };
         let needed = self.parts.feeds.for_checkpoint(|| self.engine.readers()).needed.min(end);
+        let needed = self.with_absent_replicas(needed);
         if self.checkpoints.purged.replace((entry, needed)) != Some((entry, needed)) {
             self.parts.replication.checkpointed(entry, needed).await?;
         }
         Ok(())
+    }
+
+    /// Lowers the first needed entry for replicas that are absent or slow, so that they need no snapshot.
+    fn with_absent_replicas(&self, needed: u64) -> u64 {
+        if self.is_space_low() || self.stalled.is_some() {
+            return needed;
+        }
+        let checkpoints = skep_env::knob!(limits::RETAINED_CHECKPOINTS_MAX);
+        let bytes_max = self.parts.checkpoints.log_bytes.saturating_mul(checkpoints);
+        let first = self.parts.feeds.needed_by_replicas(self.checkpoints.erased_before, bytes_max);
+        first.map_or(needed, |first| first.min(needed))
     }
 
     /// See [`crate::handle::ControlMessage::CheckpointEnd`].
@@ -216,6 +232,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// See [`crate::handle::ControlMessage::Compact`]. Replication keeps the log after the last checkpoint but one, so a
     /// busy partition takes another, and an idle one reports its last again.
     pub(super) async fn compact(&mut self, end: u64) -> Step {
+        self.checkpoints.erased_before = self.checkpoints.erased_before.max(end);
         if self.needs_rebuild {
             return Ok(());
         }
@@ -323,7 +340,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         }
         self.parts.feeds.stored(Some(entry), position);
         (self.parts.checkpoints.release)(changes);
-        self.parts.replication.checkpointed(entry, needed).await?;
+        self.parts.replication.checkpointed(entry, self.with_absent_replicas(needed)).await?;
         Ok(())
     }
 
