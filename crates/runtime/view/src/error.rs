@@ -64,6 +64,8 @@ pub enum ViewError {
     /// The response to another replica's request for a copy.
     #[error("this node has no history of the partition to send")]
     NoHistory,
+    #[error("its change log does not reach back to position {after}")]
+    NoChanges { after: u64 },
     #[error("the view of partition {0} is being rebuilt; try again")]
     Seeding(u32),
     #[error(

@@ -16,6 +16,7 @@
 //! | `aggregate` | derived tables: rollups, counts, task assignments and document references |
 //! | `search`, `retention` | queries as SQL, restricted to the caller's rights; expiry, deletion and erasure |
 //! | `write` | folds records into a batch, and stores it |
+//! | `delta` | the change log, and the transfer of the rows that a replica lacks |
 //! | `database` | the connections and transactions of one database |
 //! | `partition` | the state that one partition's indexer shares with its searches |
 //! | `view` | the partitions of a node, and their settings |
@@ -34,6 +35,7 @@ pub mod analytics;
 mod batch;
 mod blocking;
 mod database;
+mod delta;
 pub mod entity;
 mod error;
 mod files;
@@ -61,12 +63,12 @@ pub use files::{VIEW_FOLDER, database_name, snapshot::Snapshot};
 pub use partition::report::{Phase, Progress, Report};
 pub use recovery::restored::{HistoryReplay, RestoredHistory, adopt_restored, stopped_snapshot};
 pub use request::{
-    Changed, Copied, Copying, DocumentOwner, DocumentQuery, DocumentReference, FileQuery, Found,
-    Placed, Problem, ProblemKind, Restricted, SearchQuery, StatisticQuery, ViewQuery, ViewRequest,
-    ViewResponse,
+    Changed, Copied, Copying, Cursor, DeltaChunk, DeltaQuery, DocumentOwner, DocumentQuery,
+    DocumentReference, FileQuery, Found, Placed, Problem, ProblemKind, Restricted, SearchQuery,
+    SourceState, StatisticQuery, ViewQuery, ViewRequest, ViewResponse,
 };
 pub use retention::{History, clock::RetentionTime};
-pub use schema::coverage::{Coverage, Gap, Inventory};
+pub use schema::coverage::{Coverage, Durable, Gap, Inventory};
 pub use statistic::{Group, Statistic};
 pub use view::completeness::{Completeness, MissingHistory};
 pub use view::config::{DatabaseLocation, FreeBytes, ViewConfig};

@@ -254,6 +254,23 @@ pub(crate) const VALUE_CHARS_MAX: u32 = skep_protocol::limits::VALUE_PREVIEW_CHA
 /// wait long behind it.
 pub(crate) const COPY_PIECE_BYTES: u64 = 1024 * 1024;
 
+/// Uncompressed bytes from which a chunk of a delta transfer ends: one transaction of about 30 000 rows for the receiver.
+pub(crate) const DELTA_CHUNK_BYTES: usize = if cfg!(test) { 300 } else { 1024 * 1024 };
+
+/// Index lookups from which such a chunk ends, because most find no row: about 100 ms.
+pub(crate) const DELTA_CHUNK_SEEKS: usize = if cfg!(test) { 20 } else { 20_000 };
+
+/// Bytes per second that all views of a node receive from other replicas, before compression: half of a 1 Gbit/s link, so
+/// that replication keeps the rest.
+pub(crate) const TRANSFER_BYTES_PER_SECOND: u64 = 64 * 1024 * 1024;
+
+/// Bytes from which a row of the change log gets no more entries: each entry rewrites its row.
+pub(crate) const CHANGE_LOG_ROW_BYTES: usize = if cfg!(test) { 40 } else { 1_000 };
+
+/// Minutes for which the change log is kept, 30 days. A replica that was away for longer copies the whole database, of
+/// which it has nothing left under the default retention.
+pub(crate) const CHANGE_LOG_KEPT_MINUTES: u64 = 30 * 24 * 60;
+
 /// How long the sender keeps a snapshot of which no chunk is requested: longer than a broken link takes to return.
 pub(crate) const COPY_KEPT: Duration = Duration::from_secs(60);
 

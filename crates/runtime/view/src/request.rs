@@ -1,11 +1,14 @@
 //! Requests to a view and their responses. They travel between nodes as protobuf, so changes must be additive.
 
+mod transfer;
+
 use std::time::Duration;
 
 use prost::Message;
 use skep_protocol::access::Rights;
 use skep_search::{Cell, Order, Row, Search, Value};
 
+pub use self::transfer::{Copied, Copying, Cursor, DeltaChunk, DeltaQuery, SourceState};
 use crate::analytics::{Analytics, AnalyticsQuery};
 use crate::entity::{Access, Entity, Values};
 use crate::error::ViewError;
@@ -20,7 +23,7 @@ pub struct ViewRequest {
     #[prost(uint64, tag = "1")]
     pub position: u64,
     /// The query.
-    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22, 23")]
+    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22, 23, 24")]
     pub question: Option<ViewQuery>,
 }
 
@@ -45,7 +48,7 @@ pub enum ViewQuery {
     /// The changes after this position; 0 in a first poll.
     #[prost(uint64, tag = "12")]
     Changes(u64),
-    /// The database's coverage. The response does not wait for a position.
+    /// The database's coverage. The response does not wait for a position, but one above 0 hastens the next flush.
     #[prost(message, tag = "21")]
     Inventory(()),
     /// The sum of all usage up to this minute, in `total`.
@@ -60,6 +63,9 @@ pub enum ViewQuery {
     /// What keeps some documents from being erased.
     #[prost(message, tag = "23")]
     Documents(DocumentQuery),
+    /// A chunk of the rows that a replica lacks.
+    #[prost(message, tag = "24")]
+    Delta(DeltaQuery),
 }
 
 /// A query that returns only the rows that its caller may read.
@@ -69,7 +75,7 @@ pub struct Restricted {
     #[prost(message, required, tag = "1")]
     pub rights: Rights,
     /// A query that has an [`Access`] rule; any other is rejected.
-    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22, 23")]
+    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22, 23, 24")]
     pub question: Option<ViewQuery>,
     /// The username or client id.
     #[prost(string, tag = "4")]
@@ -91,7 +97,11 @@ impl ViewQuery {
             | Self::Analytics(_)
             | Self::Documents(_)
             | Self::Restricted(_) => true,
-            Self::Copy(_) | Self::Changes(_) | Self::Inventory(()) | Self::Usage(_) => false,
+            Self::Copy(_)
+            | Self::Delta(_)
+            | Self::Changes(_)
+            | Self::Inventory(())
+            | Self::Usage(_) => false,
         }
     }
 
@@ -114,6 +124,7 @@ impl ViewQuery {
             Self::Count(counted) => Statistic::named(&counted.statistic).map(|it| it.over.access),
             Self::Analytics(_) => Some(Access::of_process("definition")),
             Self::Copy(_)
+            | Self::Delta(_)
             | Self::Changes(_)
             | Self::Inventory(())
             | Self::Usage(_)
@@ -121,40 +132,6 @@ impl ViewQuery {
             | Self::Restricted(_) => None,
         }
     }
-}
-
-/// The receiver's progress in a snapshot transfer.
-#[derive(Clone, Copy, PartialEq, Message)]
-pub struct Copying {
-    /// The snapshot that the earlier chunks belong to; 0 at the start.
-    #[prost(uint64, tag = "1")]
-    pub copy: u64,
-    /// The bytes received so far.
-    #[prost(uint64, tag = "2")]
-    pub offset: u64,
-    /// [`Copied::digest`] of those chunks.
-    #[prost(fixed64, optional, tag = "3")]
-    pub digest: Option<u64>,
-}
-
-/// A chunk of a snapshot. It is empty while the snapshot is being prepared: repeat the request.
-#[derive(Clone, PartialEq, Message)]
-pub struct Copied {
-    /// Identifies the snapshot. If it differs from the requested one, the transfer restarts.
-    #[prost(uint64, tag = "1")]
-    pub copy: u64,
-    /// The size of the snapshot.
-    #[prost(uint64, tag = "2")]
-    pub bytes: u64,
-    /// The offset of the chunk.
-    #[prost(uint64, tag = "3")]
-    pub offset: u64,
-    /// The chunk.
-    #[prost(bytes = "bytes", tag = "4")]
-    pub piece: bytes::Bytes,
-    /// The hash of the snapshot. Earlier releases send none, and their `copy` is equal for all snapshots of one size.
-    #[prost(fixed64, optional, tag = "5")]
-    pub digest: Option<u64>,
 }
 
 skep_protocol::messages! {
@@ -250,6 +227,8 @@ skep_protocol::messages! {
         pub holders: u32 = 26,
         /// For documents: those of the named instances that exist.
         pub owners: Vec<DocumentOwner> = 27,
+        /// For a delta transfer: the next chunk.
+        pub delta: Option<Box<DeltaChunk>> = 28,
     }
 
     /// The changes after a position.
@@ -315,6 +294,7 @@ impl ViewResponse {
             | ViewError::Disk { .. }
             | ViewError::Entry(_)
             | ViewError::NoHistory
+            | ViewError::NoChanges { .. }
             | ViewError::Unknown => ProblemKind::Broken,
         };
         // SQLite's messages quote parts of the statement, which are for the log only.

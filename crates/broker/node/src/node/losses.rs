@@ -3,7 +3,7 @@
 use skep_broker_api::{DataLoss, LossKind};
 use skep_partition::{BacklogState, FeedStatus, ReplicaHandle};
 use skep_protocol::PartitionId;
-use skep_view::{Completeness, MissingHistory};
+use skep_view::{Completeness, Gap, MissingHistory};
 
 use crate::node::{NodeState, RunningNode};
 
@@ -66,6 +66,7 @@ impl NodeState {
         let ranges: Vec<_> =
             gaps.iter().map(|it| format!("{} to {}", it.after + 1, it.last)).collect();
         let extent = match ranges.as_slice() {
+            _ if gaps == [Gap::TRUNCATED] => "of the first steps of some instances".to_owned(),
             [] => "from before the local log".to_owned(),
             ranges => format!("of the positions {}", ranges.join(", ")),
         };

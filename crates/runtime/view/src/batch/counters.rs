@@ -140,6 +140,12 @@ impl Counters {
         })
     }
 
+    /// The minutes that have counts, possibly repeated.
+    pub(crate) fn minutes(&self) -> impl Iterator<Item = i64> {
+        let groups = self.jobs.keys().map(|(group, _)| group).chain(self.activations.keys());
+        groups.map(|(minute, ..)| *minute).chain(self.usage.keys().map(|(minute, ..)| *minute))
+    }
+
     /// Drops the counts of events. Seeding replays the state, so its events did not happen at their timestamps.
     pub(crate) fn clear_event_counts(&mut self) {
         self.jobs.clear();

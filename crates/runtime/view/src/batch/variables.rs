@@ -61,6 +61,10 @@ impl Variables {
     pub(crate) fn add(&mut self, identity: Identity, name: &str, write: impl FnOnce(&mut String)) {
         let mut json = String::new();
         write(&mut json);
+        self.add_json(identity, name, &json);
+    }
+
+    pub(crate) fn add_json(&mut self, identity: Identity, name: &str, json: &str) {
         self.push(identity, name.as_bytes(), |texts| texts.extend_from_slice(json.as_bytes()));
     }
 
@@ -118,6 +122,10 @@ impl Variables {
     /// Each name and value, in the order of the log.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Identity, &str, &str)> {
         self.rows.iter().map(|row| self.read(row))
+    }
+
+    pub(crate) fn identities(&self) -> impl Iterator<Item = Identity> {
+        self.rows.iter().map(|row| row.identity)
     }
 
     /// Whether a name or a value may contain this text.

@@ -16,6 +16,9 @@ use tokio::time::Instant;
 
 use crate::aggregate::{bodies, documents, job_assignments, rollups};
 use crate::batch::{Batch, Watermark};
+use crate::delta::change_log::Segment;
+use crate::delta::sink::{Chunk, Receiver};
+use crate::delta::source::Source;
 use crate::error::ViewError;
 use crate::files::snapshot::Snapshot;
 use crate::files::{self, StagedFile, checksum};
@@ -241,12 +244,55 @@ impl Database {
         }
         let format =
             || Format { allows_rollback: self.allows_rollback(), packs_rows: self.packs_rows() };
-        let swept = self.transact(|it| store::write(it, batch, written, format()))?;
+        let swept = self.transact(|it| {
+            let is_logged = self.packs_rows() && !written.is_seeding;
+            let segment = is_logged.then(|| Segment::with_batch(it, batch, written.position));
+            let segment = segment.transpose()?.flatten();
+            let swept = store::write(it, batch, written, format())?;
+            segment
+                .map_or(Ok(()), |(segment, previous)| segment.store(it, previous))
+                .map(|()| swept)
+        })?;
         self.swept.fetch_add(swept, Ordering::Relaxed);
         if batch.changes_definitions() {
             self.catalog.invalidate();
         }
         Ok(())
+    }
+
+    /// Writes a chunk of a delta transfer.
+    pub(crate) fn write_delta(
+        &self,
+        receiver: &mut Receiver,
+        chunk: &Chunk,
+    ) -> Result<(), ViewError> {
+        if chunk.is_purge() {
+            self.stop_zeroing(&*self.writer()?)?;
+        }
+        let swept = self.transact(|it| receiver.write(it, chunk))?;
+        self.swept.fetch_add(swept, Ordering::Relaxed);
+        self.catalog.invalidate();
+        Ok(())
+    }
+
+    /// A snapshot to read a delta from.
+    pub(crate) fn delta_source(&self) -> Result<Source, ViewError> {
+        let connection = if let Some(path) = &self.path {
+            open_reader(path)?
+        } else {
+            let mut copy = open_in_memory()?;
+            Backup::new(&*self.writer()?, &mut copy)?.step(-1)?;
+            copy
+        };
+        packed::register(&connection)?;
+        connection.set_prepared_statement_cache_capacity(64);
+        connection.execute_batch("BEGIN")?;
+        Source::new(connection)
+    }
+
+    /// Starts the recovery of the database if a read has found damage.
+    pub(crate) fn note_error(&self, error: &ViewError) {
+        self.is_damaged.fetch_or(error.is_suspect(), Ordering::Relaxed);
     }
 
     /// The rows that deletion commands have removed since the last call.
@@ -375,10 +421,7 @@ impl Database {
             self.readers.lock().push(connection);
             found
         });
-        if found.as_ref().is_err_and(ViewError::is_suspect) {
-            self.is_damaged.store(true, Ordering::Relaxed);
-        }
-        found
+        found.inspect_err(|error| self.note_error(error))
     }
 }
 

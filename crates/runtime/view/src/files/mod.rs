@@ -35,8 +35,8 @@ const SALVAGED: &str = ".salvaged";
 /// Suffix of a damaged database that was replaced without loss.
 pub(crate) const DAMAGED: &str = ".damaged";
 
-/// Suffixes of all temporary copies, with those of earlier releases.
-const TEMPORARY: [&str; 6] = [FETCHED, UPGRADED, SALVAGING, SALVAGED, ".copy", ".sent"];
+/// Suffixes of the temporary copies that are useless after a restart, with those of earlier releases.
+const TEMPORARY: [&str; 5] = [UPGRADED, SALVAGING, SALVAGED, ".copy", ".sent"];
 
 /// The file name of a partition's database.
 #[must_use]
@@ -163,6 +163,11 @@ impl StagedFile {
         remove(&path)?;
         OsDisk.open(&path, OpenMode::Create).map_err(ViewError::disk(&path))?;
         Ok(Self(path))
+    }
+
+    /// Takes over a complete file, without the WAL of an earlier attempt to open it.
+    pub(crate) fn adopt(path: PathBuf) -> Result<Self, ViewError> {
+        remove_sidecars(&path).map(|()| Self(path))
     }
 
     pub(crate) fn path(&self) -> &Path {

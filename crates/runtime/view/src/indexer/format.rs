@@ -64,7 +64,7 @@ impl Indexer<'_> {
     /// Passes a request for an erasure to the maintenance, or responds why the database is not ready for one.
     pub(super) fn begin_erasure(&mut self, reply: ErasureReply) -> Result<(), ViewError> {
         // The broker compacts the log next.
-        self.acknowledge()?;
+        self.acknowledge(true)?;
         self.upgrade_format()?;
         let database = &self.partition.database;
         let (state, bytes) =

@@ -76,6 +76,11 @@ impl Maintenance {
         self.due
     }
 
+    /// Skips a pass.
+    pub(crate) fn postpone(&mut self) {
+        self.due = Instant::now() + MAINTENANCE_PAUSE;
+    }
+
     /// Whether all optional indexes exist.
     pub(crate) fn is_indexed(&self) -> bool {
         self.is_indexed

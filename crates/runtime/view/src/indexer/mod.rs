@@ -2,9 +2,12 @@
 
 mod erasure;
 mod format;
+mod gaps;
 mod lag;
 mod maintenance;
+mod quorum;
 mod reader;
+mod release;
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -19,6 +22,7 @@ use tokio::time::{Instant, sleep_until};
 
 use self::lag::Lag;
 use self::maintenance::Maintenance;
+use self::quorum::{Quorum, Responses};
 use crate::batch::changes::Touched;
 use crate::batch::{Batch, Watermark};
 use crate::database::Replacement;
@@ -30,12 +34,9 @@ use crate::limits::{
     STALL_TIMEOUT, WRITE_PAUSE, WRITE_PAUSE_DEFERRED,
 };
 use crate::partition::Partition;
-use crate::partition::sources::Sources;
-use crate::recovery::fetcher::{FetchError, Fetcher};
+use crate::recovery::audit;
 use crate::recovery::repair::{Donor, Repair};
-use crate::recovery::{audit, seeding};
 use crate::retention::erasure::set_erases_documents;
-use crate::schema::coverage::Gap;
 use crate::view::View;
 use crate::write::fold::{fold, fold_siblings, is_relevant};
 use crate::write::steps::recorder::Recorder;
@@ -58,10 +59,19 @@ pub(crate) struct Indexer<'a> {
     since: Option<Instant>,
     /// The batch is old or large enough to be written, and waits because nobody searches.
     is_deferred: bool,
-    /// The time and the log position of the last acknowledgement.
-    acknowledged: (Instant, Place),
-    /// While the log is retained on a nearly full disk: the position to acknowledge once a donor has passed it.
-    awaits_donor: Option<Place>,
+    /// The place up to which the database is durable.
+    flushed: Place,
+    /// When the last flush was attempted.
+    flushed_at: Instant,
+    quorum: Quorum,
+    /// The next poll of the other replicas.
+    poll: Task<Responses>,
+    /// It has begun, so a flush must not restart it.
+    is_polling: bool,
+    /// An erasure waits for the log to be released up to here.
+    urgent_until: Place,
+    /// An interrupted copy may have left its file.
+    may_have_download: bool,
     maintenance: Maintenance,
     lag: Lag,
     /// As of the last maintenance; see [`SPACE_TIGHT_BYTES`].
@@ -86,6 +96,8 @@ pub(crate) enum End {
     Feed,
     /// Another database is to replace this one.
     Replaced(Replacement),
+    /// A transfer has changed the rows and the position of the database.
+    Changed,
 }
 
 impl<'a> Indexer<'a> {
@@ -116,8 +128,13 @@ impl<'a> Indexer<'a> {
             is_seeding,
             since: None,
             is_deferred: false,
-            acknowledged: (Instant::now(), Place::default()),
-            awaits_donor: None,
+            flushed: Place::default(),
+            flushed_at: Instant::now(),
+            quorum: Quorum::default(),
+            poll: Box::pin(std::future::pending()),
+            is_polling: false,
+            urgent_until: Place::default(),
+            may_have_download: true,
             maintenance,
             lag,
             is_space_tight: false,
@@ -141,17 +158,16 @@ impl<'a> Indexer<'a> {
             }
             let request = self.partition.erasure.lock().take();
             request.map_or(Ok(()), |reply| self.begin_erasure(reply))?;
-            if self.partition.is_flush_requested.swap(false, Ordering::SeqCst)
-                && self.acknowledged.1 != self.place
-            {
-                self.acknowledge()?;
+            if self.partition.is_flush_requested.swap(false, Ordering::SeqCst) {
+                let is_urgent = self.partition.is_release_requested.swap(false, Ordering::SeqCst);
+                self.acknowledge(is_urgent)?;
             }
             let pause = if self.is_deferred { WRITE_PAUSE_DEFERRED } else { knob!(WRITE_PAUSE) };
             let write_at = self.since.map_or_else(never, |since| since + pause);
-            let acknowledge_at = match self.acknowledged {
-                (_, place) if place == self.place => never(),
-                (last, _) if self.is_space_tight => last + knob!(WRITE_PAUSE),
-                (last, _) => last + knob!(ACKNOWLEDGE_PAUSE),
+            let acknowledge_at = match self.flushed_at {
+                _ if self.flushed == self.place => never(),
+                last if self.is_space_tight => last + knob!(WRITE_PAUSE),
+                last => last + knob!(ACKNOWLEDGE_PAUSE),
             };
             let position = self.entry_after.unwrap_or(self.place.position);
             let lingers = self.linger_until.filter(|_| !self.partition.is_awaited());
@@ -164,9 +180,13 @@ impl<'a> Indexer<'a> {
             let end = tokio::select! {
                 biased;
                 () = sleep_until(write_at) => None,
-                () = sleep_until(acknowledge_at) => self.acknowledge().map(|()| None)?,
+                () = sleep_until(acknowledge_at) => self.acknowledge(false).map(|()| None)?,
                 () = sleep_until(self.maintenance.due()) => self.maintain().map(|()| None)?,
                 (repair, donor) = &mut self.repair => self.repair_from(repair, donor).await?,
+                responses = &mut self.poll => {
+                    self.polled(&responses);
+                    None
+                }
                 staged = upgraded => self.upgraded(staged),
                 news = self.feed.next(Place { position, ..self.place }), if lingers.is_none() => match news {
                     Some(news) => self.handle_news(news).await?,
@@ -187,8 +207,24 @@ impl<'a> Indexer<'a> {
                 tokio::task::yield_now().await;
             }
         }
-        self.acknowledge()?;
+        self.flush()?;
+        // A stopping node no longer knows its peers.
+        if self.view.peers().is_none() {
+            self.release();
+        }
         Ok(End::Feed)
+    }
+
+    /// Continues with the rows and the position that an unfinished transfer has left.
+    fn reload(&mut self) -> Result<(), ViewError> {
+        let database = &self.partition.database;
+        let Watermark { next_entry, position, is_seeding } = database.written()?;
+        (self.place, self.is_seeding) = (Place { next: next_entry, position }, is_seeding);
+        self.entry_after = database.entry_after()?;
+        self.recorder =
+            database.transact(|it| Recorder::load(it, &self.view.config().variable_history))?;
+        self.maintenance = Maintenance::new(self.partition.clone(), self.view)?;
+        Ok(())
     }
 
     fn measure_backlog(&mut self) {
@@ -209,12 +245,19 @@ impl<'a> Indexer<'a> {
     }
 
     fn maintain(&mut self) -> Result<(), ViewError> {
+        // An instance must not expire between two of its tables in an interrupted catch-up.
+        let is_catching_up = self.is_seeding && self.place.position > 0;
+        if is_catching_up && self.view.free_bytes() >= SPACE_TIGHT_BYTES {
+            self.maintenance.postpone();
+            return Ok(());
+        }
         self.maintenance.run()?;
-        if self.since.is_none() && self.acknowledged.1 == self.place {
+        if self.since.is_none() && self.flushed == self.place {
             // An idle partition keeps no buffers.
             self.batch = Batch::default();
         }
         self.is_space_tight = self.view.free_bytes() < SPACE_TIGHT_BYTES;
+        self.release();
         self.upgrade_format()
     }
 
@@ -231,7 +274,7 @@ impl<'a> Indexer<'a> {
             return Ok(Some(End::Replaced(Replacement::File(empty))));
         }
         match news {
-            // A salvaged database lacks rows, although the log may have no gap.
+            // A salvage or an interrupted catch-up lacks rows, although the log may have no gap.
             News::Entries(_) if self.is_seeding => {
                 return self.handle_gap(self.feed.acknowledged()).await;
             }
@@ -330,82 +373,6 @@ impl<'a> Indexer<'a> {
         Ok(())
     }
 
-    /// Handles a log that starts after the database's position: fetches the database of another replica, or else seeds from
-    /// the partition's state.
-    async fn handle_gap(&mut self, place: Place) -> Result<Option<End>, ViewError> {
-        self.write()?;
-        let nodes = self.view.peers().map(|peers| peers.nodes(self.partition.number));
-        let at_gap = Some(nodes.unwrap_or_default());
-        let is_first_view = self.feed.acknowledged().position == 0;
-        *self.partition.sources.lock() = Sources { at_gap, is_first_view, ..Sources::default() };
-        self.partition.note_gap(true);
-        self.upgrade = None;
-        self.maintenance.abandon_erasure();
-        if let Some(peers) = self.view.peers() {
-            let mut coverage = self.partition.coverage_with_gap(place.position)?;
-            if self.partition.database.since()?.is_none() {
-                // An empty database has nothing to lose.
-                coverage.evicted_ms = Some(i64::MAX);
-            }
-            let (view, partition, position) = (self.view, self.partition.number, place.position);
-            let sources = &self.partition.sources;
-            let fetcher =
-                Fetcher { view, peers, partition, sources, position, coverage, audited: None };
-            let end = tokio::select! {
-                biased;
-                () = self.feed.ended() => Some(End::Feed),
-                fetched = fetcher.run() => fetched.map(End::Replaced),
-            };
-            if end.is_some() {
-                return Ok(end);
-            }
-        }
-        let setting = &self.view.config().variable_history;
-        match seeding::run(&self.partition, self.feed, setting).await? {
-            Some((place, recorder)) => {
-                (self.place, self.entry_after, self.is_seeding) = (place, None, false);
-                self.recorder = recorder;
-                self.view.suspend_if_incomplete(&self.partition);
-                self.repair = start_repair(self.view, &self.partition)?;
-                self.partition.note_gap(false);
-            }
-            // The replica is installing the state snapshot of another one.
-            None => tokio::time::sleep(knob!(WRITE_PAUSE)).await,
-        }
-        Ok(None)
-    }
-
-    /// Fetches the database of a replica that has more history. The log waits meanwhile.
-    async fn repair_from(
-        &mut self,
-        mut repair: Repair,
-        donor: Donor,
-    ) -> Result<Option<End>, ViewError> {
-        self.write()?;
-        let partition = self.partition.number;
-        let fetcher = Fetcher {
-            view: self.view,
-            peers: self.view.peers().ok_or(ViewError::NoHistory)?,
-            partition,
-            sources: &self.partition.sources,
-            position: self.place.position,
-            coverage: self.partition.coverage(),
-            audited: donor.by_audit.then_some(&self.partition.database),
-        };
-        let reason = tokio::select! {
-            biased;
-            () = self.feed.ended() => return Ok(Some(End::Feed)),
-            fetched = fetcher.fetch_when_ready(donor.node) => match fetched {
-                Ok(replacement) => return Ok(Some(End::Replaced(replacement))),
-                Err(reason) => reason,
-            },
-        };
-        tracing::warn!(partition, node = donor.node, %reason, "cannot fetch missing history from this peer");
-        repair.failed(donor, donor.by_audit && matches!(reason, FetchError::Lacking));
-        self.repair = Box::pin(repair.find_donor());
-        Ok(None)
-    }
-
     fn take_batch(&mut self) -> (Batch, Watermark) {
         (self.since, self.is_deferred) = (None, false);
         self.recorder.finish(&mut self.batch);
@@ -431,47 +398,6 @@ impl<'a> Indexer<'a> {
         let (batch, written) = self.take_batch();
         self.partition.write(&batch, written)?;
         self.batch = batch.recycled();
-        Ok(())
-    }
-
-    /// Whether an unreachable replica may be the only one with the history of a new gap. It has to catch up from the log:
-    /// a snapshot would give it a gap too, and then no view would be complete.
-    fn retains_log_for_peer(&self) -> bool {
-        let is_new =
-            |gap: &Gap| self.awaits_donor.is_some() || self.feed.acknowledged().position < gap.last;
-        self.partition.coverage().gaps.last().is_some_and(is_new)
-            && self.view.may_peer_fill_gap(&self.partition)
-    }
-
-    /// The position up to which the log can be released, if there is a new one.
-    fn releasable(&mut self) -> Option<Place> {
-        if !self.retains_log_for_peer() {
-            self.awaits_donor = None;
-            return Some(self.place);
-        }
-        if self.view.free_bytes() >= SPACE_TIGHT_BYTES {
-            return None;
-        }
-        // The donor's database needs room. It may still go down, so only the log that it has read is released.
-        let donor_position = self.partition.sources.lock().donor_position;
-        let awaited = *self.awaits_donor.get_or_insert(self.place);
-        let read = [self.place, awaited].into_iter().find(|it| it.position <= donor_position)?;
-        self.awaits_donor = Some(self.place);
-        Some(read)
-    }
-
-    /// Makes the database durable, and lets the log be compacted up to its position.
-    fn acknowledge(&mut self) -> Result<(), ViewError> {
-        self.write()?;
-        if self.upgrade.is_none()
-            && let Some(place) = self.releasable()
-            && self.partition.database.flush_wal()?
-        {
-            self.feed.acknowledge(place);
-            self.acknowledged = (Instant::now(), place);
-        } else {
-            self.acknowledged.0 = Instant::now();
-        }
         Ok(())
     }
 }

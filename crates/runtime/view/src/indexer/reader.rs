@@ -31,6 +31,9 @@ impl Reader for View {
             if !view.is_in_memory() {
                 skep_env::give_way();
             }
+            if view.has_peers(feed.partition()) {
+                feed.retain_for_replicas(vec![0]);
+            }
             let mut open = None;
             while let Err(error) = fill(&view, &mut open, &mut *feed).await {
                 let pause = recover(&view, &mut open, &mut *feed, error).await;
@@ -60,6 +63,7 @@ async fn fill(
         *open = Some(partition.clone());
         match Indexer::new(partition.clone(), view, feed)?.run().await? {
             End::Feed => return Ok(()),
+            End::Changed => {}
             End::Replaced(replacement) => {
                 open.take_if(|it| !it.is_closed());
                 partition = view.replace(partition, replacement)?;

@@ -1,5 +1,6 @@
 //! The view of one partition: the state that its indexer shares with searches, backups and other replicas.
 
+mod delta_sender;
 mod query;
 pub(crate) mod report;
 mod sender;
@@ -16,6 +17,7 @@ use skep_protocol::PartitionId;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use self::delta_sender::DeltaSender;
 use self::report::{Phase, Progress, Report};
 use self::sender::SnapshotSender;
 use self::snapshots::Held;
@@ -25,8 +27,7 @@ use crate::batch::{Batch, Watermark};
 use crate::database::Database;
 use crate::error::{ErasureError, ViewError};
 use crate::limits::{SEARCHED_LATELY, STALL_TIMEOUT};
-use crate::request::ViewResponse;
-use crate::schema::coverage::{Coverage, Gap, Inventory};
+use crate::schema::coverage::{Coverage, Durable, Gap, Inventory};
 
 /// An open database with its position, coverage and pending requests.
 #[derive(Debug, Default)]
@@ -67,12 +68,17 @@ pub(crate) struct Partition {
     has_gap: watch::Sender<bool>,
     /// Serves snapshots to other replicas.
     sender: SnapshotSender,
+    delta_sender: DeltaSender,
+    /// The log that the database had at its last flush.
+    pub(crate) durable: Mutex<Durable>,
     /// The change feed for the console.
     pub(crate) changes: Changes,
     /// A request for an erasure, until the indexer takes it.
     pub(crate) erasure: Mutex<Option<ErasureReply>>,
     /// The indexer is to acknowledge the log without its usual pause.
     pub(crate) is_flush_requested: AtomicBool,
+    /// The other replicas are to do so too.
+    pub(crate) is_release_requested: AtomicBool,
 }
 
 /// Receives the result of an erasure.
@@ -127,28 +133,26 @@ impl Partition {
     /// Its coverage if it skipped the log up to a position.
     pub(crate) fn coverage_with_gap(&self, last: u64) -> Result<Coverage, ViewError> {
         let (written, coverage) = (self.database.written()?, self.coverage());
-        let interrupted = coverage.gaps.last().filter(|_| written.is_seeding);
+        // An interrupted catch-up has kept its position.
+        let interrupted =
+            coverage.gaps.last().filter(|_| written.is_seeding && written.position == 0);
         let after = interrupted.map_or(written.position, |gap| gap.after);
         Ok(coverage.with_gap(Gap { after, last }))
     }
 
-    /// The response to [`crate::request::ViewQuery::Inventory`].
-    pub(crate) fn inventory(&self) -> ViewResponse {
-        // First the position: a gap is recorded before the position passes it.
-        let written = *self.written.borrow();
+    /// Its description for other replicas.
+    pub(crate) fn inventory(&self) -> Inventory {
+        // First the positions: a gap is recorded before they pass it.
+        let (written, durable) = (*self.written.borrow(), *self.durable.lock());
         let needs_space = self.sources.lock().needs_space;
-        let inventory = Inventory {
+        Inventory {
             coverage: self.coverage(),
             bytes: self.progress.lock().bytes,
             is_rebuilding: written.is_none() || self.has_gap() || self.database.is_damaged(),
             is_outdone: self.is_outdone(),
             are_gaps_confirmed: self.are_gaps_confirmed(),
             needs_space,
-        };
-        ViewResponse {
-            position: written.unwrap_or_default(),
-            inventory: Some(inventory),
-            ..ViewResponse::default()
+            durable: Some(durable),
         }
     }
 
@@ -203,6 +207,7 @@ impl Partition {
         self.is_closed.store(true, Ordering::SeqCst);
         self.note_gap(true);
         *self.held.lock() = None;
+        self.delta_sender.release();
         self.database.close();
     }
 
@@ -284,7 +289,8 @@ impl Partition {
         result
     }
 
-    pub(crate) fn request_flush(&self) {
+    pub(crate) fn request_flush(&self, on_all_replicas: bool) {
+        self.is_release_requested.fetch_or(on_all_replicas, Ordering::SeqCst);
         self.is_flush_requested.store(true, Ordering::SeqCst);
         self.wanted.send_if_modified(|_| true);
     }

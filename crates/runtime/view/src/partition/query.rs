@@ -62,7 +62,9 @@ impl Partition {
             Some(ViewQuery::Documents(query)) => documents::run(connection, query),
             Some(ViewQuery::Usage(minute)) => count::usage(connection, *minute),
             // These do not read the database.
-            Some(ViewQuery::Copy(_) | ViewQuery::Inventory(())) | None => Err(ViewError::Unknown),
+            Some(ViewQuery::Copy(_) | ViewQuery::Delta(_) | ViewQuery::Inventory(())) | None => {
+                Err(ViewError::Unknown)
+            }
         }
     }
 }

@@ -4,7 +4,9 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use parking_lot::Mutex;
+use skep_protocol::fnv;
 use tokio::time::Instant;
 
 use crate::blocking;
@@ -93,7 +95,10 @@ impl Ready {
         self.sent_bytes = self.sent_bytes.max(offset + piece.len() as u64);
         let is_last = offset + piece.len() as u64 >= bytes;
         self.expires = Instant::now() + if is_last { COPY_KEPT_AFTER_END } else { COPY_KEPT };
-        Ok(Copied { copy, bytes, offset, piece: piece.into(), digest: Some(self.checksums.digest) })
+        let is_known = offset == copying.offset
+            && copying.known.is_some_and(|it| it == fnv::add(fnv::EMPTY, &piece));
+        let piece = if is_known { Bytes::new() } else { piece.into() };
+        Ok(Copied { copy, bytes, offset, piece, digest: Some(self.checksums.digest), is_known })
     }
 }
 

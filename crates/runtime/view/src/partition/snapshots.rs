@@ -62,6 +62,7 @@ impl Partition {
                 || (!is_leader && (is_erasing || self.database.wal_bytes() > WAL_BYTES_KEPT))
         });
         self.sender.release_expired();
+        self.delta_sender.release_expired();
     }
 
     /// A chunk of a snapshot, for a replica that needs the history up to `position`.
@@ -70,19 +71,20 @@ impl Partition {
         copying: Copying,
         position: u64,
     ) -> Result<ViewResponse, ViewError> {
-        if self.has_gap() {
-            return Err(ViewError::NoHistory);
-        }
-        match *self.written.borrow() {
-            Some(has) if has >= position => {}
-            Some(has) => {
-                return Err(ViewError::Behind { partition: self.number, has, wanted: position });
-            }
-            None => return Err(ViewError::NoHistory),
-        }
+        self.check_can_send(position)?;
         let partition = self.clone();
         let copied = self.sender.piece(copying, position, move || partition.snapshot_to_send())?;
         Ok(ViewResponse { copied: Some(copied), ..ViewResponse::default() })
+    }
+
+    /// Fails unless it has the history up to `position`.
+    pub(super) fn check_can_send(&self, position: u64) -> Result<(), ViewError> {
+        match *self.written.borrow() {
+            _ if self.has_gap() => Err(ViewError::NoHistory),
+            Some(has) if has >= position => Ok(()),
+            Some(has) => Err(ViewError::Behind { partition: self.number, has, wanted: position }),
+            None => Err(ViewError::NoHistory),
+        }
     }
 
     /// A snapshot, and a position that it includes.

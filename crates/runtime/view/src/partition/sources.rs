@@ -11,8 +11,6 @@ pub(crate) struct Sources {
     pub(crate) at_gap: Option<Vec<u32>>,
     pub(crate) is_first_view: bool,
     pub(crate) needs_space: bool,
-    /// The highest position that the view of a donor has reported.
-    pub(crate) donor_position: u64,
 }
 
 impl Sources {

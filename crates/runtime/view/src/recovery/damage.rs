@@ -18,7 +18,7 @@ use skep_feed::{Feed, News, Place};
 use skep_protocol::FeatureLevel;
 use tokio::time::sleep;
 
-use super::fetcher::Fetcher;
+use super::fetcher::{Fetched, Fetcher};
 use super::salvage;
 use crate::blocking;
 use crate::database::{Database, Replacement};
@@ -142,9 +142,9 @@ async fn fetch(
         coverage,
         audited: None,
     };
-    Ok(match unless_ended(feed, fetcher.run()).await? {
-        Some(Replacement::File(copy)) => Some(copy),
-        Some(Replacement::Memory(_)) | None => None,
+    Ok(match unless_ended(feed, fetcher.run(None)).await?? {
+        Some(Fetched::Database(Replacement::File(copy))) => Some(copy),
+        Some(Fetched::Database(Replacement::Memory(_)) | Fetched::Rows) | None => None,
     })
 }
 

@@ -2,7 +2,10 @@
 
 pub(crate) mod audit;
 pub(crate) mod damage;
+pub(crate) mod delta_fetcher;
+mod download;
 pub(crate) mod fetcher;
+pub(crate) mod peer;
 pub(crate) mod repair;
 pub(crate) mod restored;
 mod salvage;

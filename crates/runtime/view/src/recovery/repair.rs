@@ -9,6 +9,8 @@ use skep_env::knob;
 use tokio::time::{Instant, sleep};
 
 use super::audit;
+use super::fetcher::sends_deltas;
+use super::peer::FetchError;
 use crate::files::has_room;
 use crate::limits::{REPAIR_PAUSE, REPAIR_QUERY_TIMEOUT, REPAIR_RETRY_PAUSE};
 use crate::partition::Partition;
@@ -39,8 +41,18 @@ pub(crate) struct Repair {
 #[derive(Clone, Copy)]
 pub(crate) struct Donor {
     pub(crate) node: u32,
-    /// Only its counts say that it has more, so its copy has to be compared.
-    pub(crate) by_audit: bool,
+    pub(crate) method: Method,
+}
+
+/// How a donor's history is fetched, the quickest first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Method {
+    /// Its database replaces the local one.
+    Copy,
+    /// The same, after a comparison: only its counts say that it has more.
+    AuditedCopy,
+    /// Its rows are added, because it lacks other history or the disk has no room for its database.
+    Merge,
 }
 
 impl Repair {
@@ -50,37 +62,38 @@ impl Repair {
     }
 
     /// A copy did not arrive, or was rejected by the audit.
-    pub(crate) fn failed(&mut self, donor: Donor, is_rejected: bool) {
+    pub(crate) fn failed(&mut self, donor: Donor, reason: &FetchError) {
         self.failed = Some((donor.node, Instant::now()));
-        if is_rejected {
+        if donor.method == Method::AuditedCopy && matches!(reason, FetchError::Lacking) {
             self.rejected.insert(donor.node);
         }
     }
 
-    /// Resolves when a replica has more history, and the disk has room for its database.
+    /// Resolves when a replica has more history that can be fetched.
     pub(crate) async fn find_donor(mut self) -> (Self, Donor) {
         let Some(peers) = self.view.peers() else { return std::future::pending().await };
         loop {
-            let mut donors = self.donors(&*peers).await;
-            self.partition.set_outdone(!donors.is_empty());
-            let (free, has_donors) = (self.view.free_bytes(), !donors.is_empty());
-            donors.retain(|(_, bytes)| has_room(free, *bytes));
-            self.partition.sources.lock().needs_space = has_donors && donors.is_empty();
-            donors.sort_by_key(|(it, _)| self.failed.is_some_and(|(node, _)| node == it.node));
+            let (mut donors, is_outdone) = self.donors(&*peers).await;
+            self.partition.set_outdone(is_outdone);
+            self.partition.sources.lock().needs_space =
+                is_outdone && donors.iter().all(|it| it.method == Method::Merge);
+            donors.sort_by_key(|it| {
+                (self.failed.is_some_and(|(node, _)| node == it.node), it.method)
+            });
             let is_due =
                 self.failed.is_none_or(|(_, at)| at.elapsed() >= knob!(REPAIR_RETRY_PAUSE));
-            if let Some((donor, _)) = donors.first().filter(|_| is_due) {
+            if let Some(donor) = donors.first().filter(|_| is_due) {
                 return (self, *donor);
             }
             sleep(knob!(REPAIR_PAUSE)).await;
         }
     }
 
-    /// The replicas that have more, each with the size of its database.
-    async fn donors(&mut self, peers: &dyn PeerViews) -> Vec<(Donor, u64)> {
-        let mut donors = Vec::new();
+    /// The replicas that history can be fetched from, and whether any has more and lacks nothing that this one has.
+    async fn donors(&mut self, peers: &dyn PeerViews) -> (Vec<Donor>, bool) {
+        let (mut donors, mut is_outdone) = (Vec::new(), false);
         if self.partition.coverage().is_complete() && self.unaudited.is_none() {
-            return donors;
+            return (donors, is_outdone);
         }
         let nodes = peers.nodes(self.partition.number);
         let gaps = self.partition.coverage().gaps;
@@ -91,7 +104,7 @@ impl Repair {
         for &node in &nodes {
             let inventory = self.query(peers, node, 0, ViewQuery::Inventory(()));
             let Some(response) = inventory.await else { continue };
-            if let Some(problem) = response.problem {
+            if let Some(problem) = &response.problem {
                 // It has no view, or runs a release that cannot send one.
                 if problem.kind() != ProblemKind::Unavailable {
                     self.without_more.insert(node);
@@ -99,24 +112,32 @@ impl Repair {
                 }
                 continue;
             }
-            // One that has only evicted less is a donor, but fills no gap.
-            let own = self.partition.coverage();
-            let may_fill = response.inventory.as_ref().is_some_and(|it| {
-                !it.is_rebuilding && it.coverage.includes(&own) && it.coverage.gaps != own.gaps
-            });
-            self.partition.sources.lock().responded(node, may_fill);
+            let (own, sends_deltas) = (self.partition.coverage(), sends_deltas(&response));
             let Some(Inventory { coverage, bytes, is_rebuilding: false, .. }) = response.inventory
             else {
+                self.partition.sources.lock().responded(node, false);
                 continue;
             };
+            let includes = coverage.includes(&own);
+            let can_merge =
+                sends_deltas && self.partition.database.packs_rows() && coverage.fills_gap_of(&own);
+            // One that has only evicted less is a donor, but fills no gap.
+            self.partition
+                .sources
+                .lock()
+                .responded(node, can_merge || (includes && coverage.gaps != own.gaps));
             let by_audit = coverage == own;
-            if coverage.includes(&own)
-                && (!by_audit || self.has_counted_more(peers, node).await == Some(true))
-            {
-                donors.push((Donor { node, by_audit }, bytes));
+            let has_more =
+                includes && (!by_audit || self.has_counted_more(peers, node).await == Some(true));
+            let method = match has_more && has_room(self.view.free_bytes(), bytes) {
+                true if by_audit => Some(Method::AuditedCopy),
+                true => Some(Method::Copy),
+                false => can_merge.then_some(Method::Merge),
+            };
+            donors.extend(method.map(|method| Donor { node, method }));
+            is_outdone |= has_more;
+            if has_more || can_merge {
                 self.without_more.remove(&node);
-                let mut sources = self.partition.sources.lock();
-                sources.donor_position = sources.donor_position.max(response.position);
             } else {
                 self.without_more.insert(node);
             }
@@ -128,7 +149,7 @@ impl Repair {
         {
             self.unaudited = None;
         }
-        donors
+        (donors, is_outdone)
     }
 
     /// Compares a replica's usage total with the local ones before and after its position. `None` if that is inconclusive.

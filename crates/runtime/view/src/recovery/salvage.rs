@@ -23,6 +23,7 @@ use crate::term;
 const DERIVED: &[&str] = &[
     "block_by_element",
     "body_count",
+    "change_log",
     "document_reference",
     "erasure",
     "job_assignment",
@@ -32,6 +33,7 @@ const DERIVED: &[&str] = &[
     "state_count",
     "term_page",
     "term_run",
+    "transfer",
     "variable_span",
 ];
 

@@ -7,7 +7,9 @@
 use skep_feed::{Feed, News, Place};
 use skep_protocol::codec::{Slot, Unread};
 
+use super::delta_fetcher::base_position;
 use crate::batch::{Batch, Watermark};
+use crate::delta::progress;
 use crate::error::ViewError;
 use crate::limits::ROWS_REMOVED_MIN;
 use crate::partition::Partition;
@@ -27,8 +29,14 @@ pub(crate) async fn run(
 ) -> Result<Option<(Place, Recorder)>, ViewError> {
     let Some(mut state) = feed.state()? else { return Ok(None) };
     let place = state.place();
+    if base_position(partition)?.is_some_and(|position| position > place.position) {
+        // The log after this checkpoint would be applied to rows that have it already.
+        return Ok(None);
+    }
     let coverage = partition.coverage_with_gap(place.position)?;
-    partition.database.transact(|it| coverage.store_gaps(it))?;
+    partition
+        .database
+        .transact(|it| coverage.store_gaps(it).and_then(|()| progress::abandon(it)))?;
     partition.reload_coverage()?;
     partition.write(&Batch::default(), IN_PROGRESS)?;
     partition.database.transact(|it| purge::clear_if_missed(it, state.purge_position()))?;

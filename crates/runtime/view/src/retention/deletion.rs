@@ -242,6 +242,8 @@ mod tests {
     const OTHERS: &[&str] = &[
         "place",
         "gap",
+        "change_log",
+        "transfer",
         "doomed",
         "deleted_definition",
         "agent_definition",

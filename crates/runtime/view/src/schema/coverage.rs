@@ -37,7 +37,23 @@ skep_protocol::messages! {
         pub are_gaps_confirmed: bool = 5,
         /// Its disk has no room for the database of a replica that has more.
         pub needs_space: bool = 6,
+        /// How far it is on disk. Releases without delta transfers do not report it.
+        pub durable: Option<Durable> = 7,
     }
+
+    /// The part of the log that a database has on disk.
+    #[derive(Copy, Eq)]
+    pub struct Durable {
+        /// The first entry that it still needs.
+        pub next_entry: u64 = 1,
+        /// The position before that entry.
+        pub position: u64 = 2,
+    }
+}
+
+impl Gap {
+    /// The gap that a merge leaves when the first steps of some instances are in neither database.
+    pub const TRUNCATED: Self = Self { after: 0, last: 1 };
 }
 
 impl Coverage {
@@ -53,6 +69,21 @@ impl Coverage {
         let lacks_too =
             |gap: &Gap| other.gaps.iter().any(|it| it.after <= gap.after && gap.last <= it.last);
         self.gaps.iter().all(lacks_too) && self.evicted_ms <= other.evicted_ms
+    }
+
+    /// The ranges that both lack.
+    pub(crate) fn shared_gaps(&self, other: &Self) -> Vec<Gap> {
+        let pairs = self.gaps.iter().flat_map(|own| other.gaps.iter().map(move |it| (own, it)));
+        let shared =
+            pairs.map(|(a, b)| Gap { after: a.after.max(b.after), last: a.last.min(b.last) });
+        shared.filter(|gap| gap.after < gap.last).collect()
+    }
+
+    /// Whether it has some history that `other` lacks because of a gap.
+    pub(crate) fn fills_gap_of(&self, other: &Self) -> bool {
+        // Any gap may have truncated the same instances.
+        let may_fill = other.gaps != [Gap::TRUNCATED] || self.gaps.is_empty();
+        may_fill && other.shared_gaps(self) != other.gaps
     }
 
     /// Appends a gap, and merges it with those that it touches. No other gap may follow it.
@@ -96,6 +127,12 @@ mod tests {
         assert!(!lacking(&[(0, 9)]).includes(&lacking(&[(2, 4)])));
         let (early, late) = (lacking(&[(0, 5)]), lacking(&[(7, 9)]));
         assert!(!early.includes(&late) && !late.includes(&early));
+        assert!(early.fills_gap_of(&late) && late.fills_gap_of(&early));
+        assert_eq!(
+            lacking(&[(4, 8)]).shared_gaps(&lacking(&[(0, 5), (7, 9)])),
+            lacking(&[(4, 5), (7, 8)]).gaps
+        );
+        assert!(!lacking(&[(0, 9)]).fills_gap_of(&late) && !late.fills_gap_of(&lacking(&[(0, 1)])));
         let evicted = Coverage { evicted_ms: Some(3), ..Coverage::default() };
         assert!(lacking(&[]).includes(&evicted) && !evicted.includes(&lacking(&[])));
     }

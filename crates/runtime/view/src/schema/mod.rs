@@ -40,6 +40,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("instance_step", include_str!("steps.sql")),
     ("imported_key", include_str!("imports.sql")),
     ("late_business_id", include_str!("late_business_ids.sql")),
+    ("change_log", include_str!("change_log.sql")),
     ("variable_block", include_str!("blocks.sql")),
     ("erasure", include_str!("erasure.sql")),
 ];

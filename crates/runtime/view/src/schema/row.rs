@@ -3,7 +3,7 @@
 use std::ops::Deref;
 
 use compact_str::CompactString;
-use rusqlite::types::{ToSqlOutput, Value, ValueRef};
+use rusqlite::types::{FromSql, FromSqlResult, ToSqlOutput, Value, ValueRef};
 use rusqlite::{CachedStatement, Connection, ToSql, Transaction};
 
 use crate::limits::ROWS_PER_STATEMENT;
@@ -29,6 +29,12 @@ impl Deref for Id {
 impl ToSql for Id {
     fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
         Ok(ToSqlOutput::from(self.0.as_str()))
+    }
+}
+
+impl FromSql for Id {
+    fn column_result(value: ValueRef<'_>) -> FromSqlResult<Self> {
+        value.as_str().map(Self::new)
     }
 }
 
@@ -80,6 +86,9 @@ pub(crate) trait Row: Default {
 
     /// The values of the columns after the key.
     fn values(&self) -> impl AsRef<[ValueRef<'_>]>;
+
+    /// The row with these values in the columns after the key.
+    fn read(values: &[ValueRef<'_>]) -> rusqlite::Result<Self>;
 
     /// Binds the columns after the key.
     fn bind(&self, parameters: &mut Parameters<'_>) -> rusqlite::Result<()>;
@@ -213,6 +222,11 @@ macro_rules! row {
 
             fn values(&self) -> impl AsRef<[rusqlite::types::ValueRef<'_>]> {
                 [$(self.$column.as_ref().map_or(rusqlite::types::ValueRef::Null, $crate::schema::row::Stored::value),)*]
+            }
+
+            fn read(values: &[rusqlite::types::ValueRef<'_>]) -> rusqlite::Result<Self> {
+                let [$($column,)*] = values else { return Err(rusqlite::Error::InvalidQuery) };
+                Ok(Self { $($column: rusqlite::types::FromSql::column_result(*$column)?,)* })
             }
 
             fn bind(&self, parameters: &mut $crate::schema::row::Parameters<'_>) -> rusqlite::Result<()> {

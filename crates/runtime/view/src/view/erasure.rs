@@ -40,10 +40,10 @@ impl View {
         }
     }
 
-    /// Asks an open view to make durable what it has read, so that this log can be compacted.
+    /// Asks an open view and those of the other replicas to make durable what they have read, so that this log can be compacted.
     pub fn request_flush(&self, number: PartitionId) {
         if let Ok(partition) = self.partition(number) {
-            partition.request_flush();
+            partition.request_flush(true);
         }
     }
 

@@ -97,6 +97,12 @@ impl View {
         partition.set_outdone(has_peers && !partition.coverage().is_complete());
     }
 
+    /// Removes what an interrupted copy of another replica's database has left.
+    pub(crate) fn discard_download(&self, number: PartitionId) -> Result<(), ViewError> {
+        self.path(number)
+            .map_or(Ok(()), |path| files::remove(&files::with_suffix(&path, files::FETCHED)))
+    }
+
     /// Replaces a database whose indexer has stopped.
     pub(crate) fn replace(
         &self,

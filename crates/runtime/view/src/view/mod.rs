@@ -4,6 +4,7 @@ pub(crate) mod completeness;
 pub(crate) mod config;
 pub(crate) mod erasure;
 mod lifecycle;
+mod pacer;
 pub(crate) mod peers;
 
 use std::collections::BTreeMap;
@@ -18,6 +19,7 @@ use skep_protocol::{FeatureLevel, PartitionId};
 use tokio::time::Instant;
 
 use self::config::{DatabaseLocation, FreeBytes, ViewConfig};
+use self::pacer::Pacer;
 use self::peers::PeerViews;
 use crate::blocking::{self, SearchSlots};
 use crate::error::ViewError;
@@ -51,6 +53,7 @@ struct Inner {
     config: ViewConfig,
     ballast: Option<Ballast>,
     searches: SearchSlots,
+    pacer: Pacer,
     /// See [`View::create`].
     template: Mutex<Weak<Mutex<Vec<u8>>>>,
     hooks: Hooks,
@@ -100,8 +103,18 @@ impl View {
             }
             DatabaseLocation::Folder(_) | DatabaseLocation::Memory => None,
         };
-        let (searches, (template, hooks, partitions)) = (SearchSlots::new(), Default::default());
-        Self(Arc::new(Inner { location, config, ballast, searches, template, hooks, partitions }))
+        let (searches, (pacer, template, hooks, partitions)) =
+            (SearchSlots::new(), Default::default());
+        Self(Arc::new(Inner {
+            location,
+            config,
+            ballast,
+            searches,
+            pacer,
+            template,
+            hooks,
+            partitions,
+        }))
     }
 
     /// Its settings.
@@ -209,6 +222,10 @@ impl View {
 
     pub(crate) fn feature_level(&self) -> FeatureLevel {
         self.0.hooks.feature_level.lock().as_ref().map_or(FeatureLevel::LATEST, |level| level())
+    }
+
+    pub(crate) fn pacer(&self) -> &Pacer {
+        &self.0.pacer
     }
 
     pub(crate) fn peers(&self) -> Option<Arc<dyn PeerViews>> {
@@ -368,7 +385,15 @@ impl View {
             Some(ViewQuery::Inventory(())) => {
                 // A replica that wants a copy waits for this position, and a deferred write could outlast it every time.
                 partition.want(request.position);
-                return Ok(partition.inventory());
+                if request.position > partition.durable.lock().position {
+                    partition.request_flush(false);
+                }
+                let (position, inventory) = (partition.position(), Some(partition.inventory()));
+                return Ok(ViewResponse { position, inventory, ..ViewResponse::default() });
+            }
+            Some(ViewQuery::Delta(query)) => {
+                let (query, position) = (*query, request.position);
+                return blocking::run(move || partition.delta(&query, position)).await;
             }
             Some(ViewQuery::Copy(copying)) => {
                 let (copying, position) = (*copying, request.position);

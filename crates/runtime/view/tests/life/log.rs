@@ -28,6 +28,7 @@ struct Content {
     /// What the state has at its place.
     state: Option<(Place, Vec<Record>)>,
     acknowledged: Place,
+    retained_for_replicas: Vec<u64>,
     /// Position of the last PURGED event.
     purge_position: u64,
 }
@@ -81,6 +82,10 @@ impl Log {
 
     pub(crate) fn acknowledged(&self) -> Place {
         self.0.content.lock().acknowledged
+    }
+
+    pub(crate) fn retained_for_replicas(&self) -> Vec<u64> {
+        self.0.content.lock().retained_for_replicas.clone()
     }
 
     pub(crate) fn end(&self) {
@@ -152,6 +157,14 @@ impl Feed for Reading {
         let content = self.log.0.content.lock();
         let Some((place, records)) = content.state.clone() else { return Ok(None) };
         Ok(Some(Box::new(Told { place, purge_position: content.purge_position, records })))
+    }
+
+    fn retain_for_replicas(&self, next_entries: Vec<u64>) {
+        self.log.0.content.lock().retained_for_replicas = next_entries;
+    }
+
+    async fn ended(&mut self) {
+        drop(self.length.wait_for(Option::is_none).await);
     }
 
     fn acknowledge(&self, place: Place) {

@@ -8,6 +8,7 @@ mod purge;
 mod replicas;
 mod rollback;
 mod schema;
+mod transfers;
 
 use std::path::Path;
 use std::sync::Arc;

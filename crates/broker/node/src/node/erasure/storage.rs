@@ -58,7 +58,7 @@ impl Pass {
             let replies = replies.into_iter().map(|it| timeout(self.poll, it));
             ends.extend(futures::future::join_all(replies).await.into_iter().flatten().flatten());
             positions.retain(|id, _| !ends.contains_key(id));
-            // Also after the last one: a follower that lacks the compacted log would need a snapshot, and a whole view.
+            // Also after the last one: a follower that lacks the compacted log would need a snapshot.
             sleep(self.poll).await;
             if positions.is_empty() {
                 break;
@@ -93,7 +93,7 @@ impl Pass {
         }
         for id in ends.keys() {
             self.obstacles.push(format!(
-                "the log of partition {id}: an exporter, a backup or the view has not read it"
+                "the log of partition {id}: an exporter, a backup or the views of a quorum have not read it"
             ));
         }
         Ok(())

@@ -1,0 +1,278 @@
+//! A database that has caught up or merged equals one that has read the whole log.
+
+mod events;
+
+use rand::rngs::SmallRng;
+use rand::{Rng, SeedableRng};
+use rusqlite::types::Value;
+
+use self::events::{Events, time};
+use super::sections::{Layout, Sink};
+use super::sink::{Chunk, Receiver};
+use crate::batch::{Batch, Watermark};
+use crate::database::Database;
+use crate::error::ViewError;
+use crate::retention::deletion;
+use crate::schema::coverage::{Coverage, Gap};
+
+const SEEDS: u64 = 40;
+
+const DERIVED: [&str; 7] = [
+    "SELECT * FROM state_count WHERE count != 0",
+    "SELECT * FROM body_count WHERE count != 0",
+    "SELECT * FROM rollup",
+    "SELECT * FROM trouble",
+    "SELECT * FROM job_assignment",
+    "SELECT s.owner, s.is_inner, v.key FROM variable_span s CROSS JOIN new_variable v ON v.key BETWEEN s.first AND s.first + s.more
+     WHERE s.owner = iif(s.is_inner, v.instance, v.scope) AND (v.scope != v.instance OR NOT s.is_inner)",
+    "SELECT next_entry, position, time, is_seeding, (SELECT count(*) FROM gap), (SELECT count(*) FROM transfer) FROM place",
+];
+
+/// All rows, without those that depend on where batches end: the change log, and the snapshots of gaps in steps.
+fn dump(database: &Database) -> Vec<String> {
+    database.transact(|it| deletion::sweep(it, usize::MAX >> 1)).unwrap();
+    let rows = database.transact(|connection| {
+        let sections = Layout::of(connection)?.sections.into_iter();
+        let stored = sections.filter(|it| {
+            (!it.table.is_empty() && it.table != "change_log") || it.sink == Sink::TaskValue
+        });
+        let whole = |sql: String| {
+            sql.replace("?1", "0")
+                .replace("?2", &i64::MAX.to_string())
+                .replace("position >= ?3", "ordinal = 0")
+        };
+        let mut all = Vec::new();
+        for sql in stored.map(|it| whole(it.select)).chain(DERIVED.map(String::from)) {
+            let mut select = connection.prepare(&sql)?;
+            let count = select.column_count();
+            let line = |row: &rusqlite::Row<'_>| {
+                (0..count).map(|it| row.get(it)).collect::<Result<Vec<Value>, _>>()
+            };
+            for row in select.query_map([], line)? {
+                all.push(format!("{:?} of {sql}", row?));
+            }
+        }
+        Ok(all)
+    });
+    let mut rows = rows.unwrap();
+    rows.sort_unstable();
+    rows
+}
+
+#[track_caller]
+fn assert_equal(found: &Database, expected: &Database, seed: u64) {
+    let (found, expected) = (dump(found), dump(expected));
+    let only = |rows: &[String], other: &[String]| -> Vec<String> {
+        rows.iter().filter(|it| other.binary_search(it).is_err()).cloned().collect()
+    };
+    let (extra, missing) = (only(&found, &expected), only(&expected, &found));
+    assert!(found == expected, "seed {seed}: extra {extra:#?}, missing {missing:#?}");
+}
+
+fn position(database: &Database) -> usize {
+    database.written().unwrap().position as usize
+}
+
+fn watermark(position: usize) -> Watermark {
+    Watermark { next_entry: position as u64, position: position as u64, is_seeding: false }
+}
+
+/// Reads the log up to a position, in batches of random sizes.
+fn read(database: &Database, events: &Events, end: usize, random: &mut SmallRng) {
+    let mut next = position(database);
+    while next < end {
+        let (mut batch, last) = (Batch::default(), end.min(next + random.random_range(1..12)));
+        events.all[next..last].iter().for_each(|event| event(&mut batch));
+        database.write(&batch, watermark(last)).unwrap();
+        next = last;
+    }
+}
+
+/// Writes up to this many chunks. Returns their uncompressed bytes, and whether the transfer has ended.
+fn transfer(
+    to: &Database,
+    from: &Database,
+    is_merge: bool,
+    chunks: usize,
+) -> Result<(usize, bool), ViewError> {
+    let (mut source, written, mut bytes) = (from.delta_source()?, to.written()?, 0);
+    let begin = if is_merge { Receiver::merge } else { Receiver::catch_up };
+    let mut receiver = to.transact(|it| begin(it, written, &source.state))?;
+    for _ in 0..chunks {
+        let chunk = Chunk::of(source.read(&receiver.query)?).unwrap();
+        to.write_delta(&mut receiver, &chunk)?;
+        bytes += chunk.len();
+        if chunk.is_last() {
+            return Ok((bytes, true));
+        }
+    }
+    Ok((bytes, false))
+}
+
+/// Removes what ended before a position, and sweeps only a part of it.
+fn expire(database: &Database, before: usize) {
+    let expired = database.transact(|it| {
+        let mut ended = it.prepare("SELECT key FROM process_instance WHERE ended < ?")?;
+        for key in
+            ended.query_map([time(before)], |row| row.get(0))?.collect::<Result<Vec<_>, _>>()?
+        {
+            deletion::doom(it, key)?;
+        }
+        deletion::sweep(it, 10)?;
+        deletion::expire_standalone(it, time(before), 10_000)
+    });
+    expired.unwrap();
+}
+
+#[test]
+fn an_interrupted_catch_up_resumes_from_any_replica_at_a_later_position() {
+    for seed in 0..SEEDS {
+        let (mut random, mut events) = (SmallRng::seed_from_u64(seed), Events::new(seed));
+        let [receiver, late, sources @ ..] = [(); 4].map(|()| Database::packing());
+        events.add(60);
+        read(&receiver, &events, random.random_range(1..60), &mut random);
+        read(&late, &events, random.random_range(1..60), &mut random);
+        let mut expired = 0;
+        for attempt in 0.. {
+            if random.random_ratio(1, 25) {
+                events.purge();
+            }
+            events.add(random.random_range(0..30));
+            let source = &sources[random.random_range(0..2)];
+            read(source, &events, events.all.len(), &mut random);
+            if random.random_bool(0.3) {
+                expired = events.all.len().saturating_sub(20);
+                expire(source, expired);
+            }
+            let chunks = if attempt < 5 { random.random_range(1..120) } else { usize::MAX };
+            if transfer(&receiver, source, false, chunks).unwrap().1 {
+                break;
+            }
+            assert!(receiver.written().unwrap().is_seeding && receiver.delta_source().is_err());
+        }
+        events.add(20);
+        for database in [&receiver, &sources[0]] {
+            read(database, &events, events.all.len(), &mut random);
+        }
+        // The receiver can pass on what it has received.
+        transfer(&late, &receiver, false, usize::MAX).unwrap();
+        for database in [&receiver, &late, &sources[0]] {
+            expire(database, expired);
+        }
+        assert_equal(&receiver, &sources[0], seed);
+        assert_equal(&late, &sources[0], seed);
+    }
+}
+
+#[test]
+fn a_catch_up_costs_what_was_missed_and_an_interruption_repeats_nothing() {
+    let bytes = [(100, usize::MAX), (1_000, usize::MAX), (1_000, 5)].map(|(before, chunks)| {
+        let (mut random, mut events) = (SmallRng::seed_from_u64(1), Events::new(1));
+        let [receiver, source] = [(); 2].map(|()| Database::packing());
+        events.add(before);
+        let missed_from = events.settle();
+        events.add(100);
+        for (database, end) in
+            [(&receiver, missed_from), (&source, missed_from), (&source, events.all.len())]
+        {
+            read(database, &events, end, &mut random);
+        }
+        let mut total = 0;
+        loop {
+            let (bytes, is_done) = transfer(&receiver, &source, false, chunks).unwrap();
+            total += bytes;
+            if is_done {
+                break total;
+            }
+        }
+    });
+    assert!(bytes[1] < 3 * bytes[0] / 2 && bytes[2] < 3 * bytes[1] / 2, "{bytes:?}");
+}
+
+/// Skips the log up to a position at which nothing runs.
+fn skip(database: &Database, last: usize) {
+    let gap = Gap { after: position(database) as u64, last: last as u64 };
+    database.transact(|it| Coverage::load(it)?.with_gap(gap).store_gaps(it)).unwrap();
+    database
+        .write(&Batch::default(), Watermark { is_seeding: true, ..Watermark::default() })
+        .unwrap();
+    database.write(&Batch::default(), watermark(last)).unwrap();
+}
+
+#[test]
+fn replicas_with_different_gaps_complete_each_other_and_nothing_deleted_returns() {
+    for seed in 0..SEEDS {
+        let (mut random, mut events) = (SmallRng::seed_from_u64(seed), Events::new(seed));
+        let [whole, first, second] = [(); 3].map(|()| Database::packing());
+        for (database, other) in [(&first, &second), (&second, &first)] {
+            events.add(30);
+            let settled = events.settle();
+            read(database, &events, settled, &mut random);
+            events.deploy();
+            events.add(30);
+            events.delete();
+            skip(database, events.settle());
+            events.deploy();
+            read(other, &events, events.all.len(), &mut random);
+        }
+        for (to, from) in [(&first, &second), (&second, &first)] {
+            let mut is_done = false;
+            while !is_done {
+                events.add(3);
+                for database in [&whole, to, from] {
+                    read(database, &events, events.all.len(), &mut random);
+                }
+                is_done = transfer(to, from, true, 150).unwrap().1;
+                assert!(!to.written().unwrap().is_seeding);
+            }
+            assert_equal(to, &whole, seed);
+        }
+    }
+}
+
+#[test]
+fn a_merge_keeps_packed_rows_packed_and_reports_instances_whose_first_steps_are_lost() {
+    let (mut random, mut events) = (SmallRng::seed_from_u64(0), Events::new(0));
+    let [first, second] = [(); 2].map(|()| Database::packing());
+    events.add(100);
+    let end = events.settle();
+    for (database, after) in [(&first, 5), (&second, 15)] {
+        read(database, &events, end, &mut random);
+        let gap = Gap { after, last: after + 1 };
+        let lose = "INSERT INTO process_instance (key, ended) VALUES (77, 1)";
+        database
+            .transact(|it| {
+                Coverage::default().with_gap(gap).store_gaps(it).and(it.execute(lose, []))
+            })
+            .unwrap();
+    }
+    let plain =
+        "SELECT (SELECT count(*) FROM element_instance) + (SELECT count(*) FROM variable_row)";
+    let plain =
+        || first.transact(|it| it.query_row(plain, [], |row| row.get::<_, u64>(0))).unwrap();
+    let before = plain();
+    transfer(&first, &second, true, usize::MAX).unwrap();
+    assert_eq!((plain(), first.coverage().unwrap().gaps), (before, vec![Gap::TRUNCATED]));
+}
+
+#[test]
+fn a_source_refuses_a_catch_up_across_a_hole_in_its_change_log() {
+    let (mut random, mut events) = (SmallRng::seed_from_u64(0), Events::new(0));
+    events.add(200);
+    let by_earlier_release = "DELETE FROM change_log WHERE after < 100 AND last >= 100".to_owned();
+    let by_age = "UPDATE change_log SET minute = 0 WHERE last < 150".to_owned();
+    for hole in [by_earlier_release, by_age, "INSERT INTO gap VALUES (20, 30)".to_owned()] {
+        let [early, late, source] = [(); 3].map(|()| Database::packing());
+        for (database, end) in [(&early, 5), (&late, 190), (&source, 150)] {
+            read(database, &events, end, &mut random);
+        }
+        source.transact(|it| it.execute_batch(&hole)).unwrap();
+        read(&source, &events, events.all.len(), &mut random);
+        assert!(
+            matches!(transfer(&early, &source, false, 1), Err(ViewError::NoChanges { after: 5 })),
+            "{hole}"
+        );
+        assert!(!early.written().unwrap().is_seeding);
+        assert!(transfer(&late, &source, false, usize::MAX).unwrap().1);
+    }
+}
