@@ -37,33 +37,12 @@ struct State {
     faults: Faults,
     /// How long a sync takes, from and to, in microseconds.
     sync_us: (u64, u64),
-    flips: Vec<BitFlip>,
-}
-
-struct BitFlip {
-    path: PathBuf,
-    offset: u64,
-    bit: u8,
-    /// The damaged byte.
-    byte: u8,
-}
-
-fn byte_at(image: &MemoryDisk, path: &Path, offset: u64) -> Option<u8> {
-    let mut byte = [0];
-    let count = image.open(path, OpenMode::Read).ok()?.read_at(offset, &mut byte).ok()?;
-    (count == 1).then_some(byte[0])
 }
 
 impl SimDisk {
     pub(crate) fn new(node: u32, seeds: Seeds, trace: Arc<Trace>) -> Self {
         let image = MemoryDisk::new();
-        let state = State {
-            image,
-            shared: None,
-            faults: Faults::default(),
-            sync_us: (0, 0),
-            flips: Vec::new(),
-        };
+        let state = State { image, shared: None, faults: Faults::default(), sync_us: (0, 0) };
         let random = SeededRandom::new(seeds.value());
         Self(Arc::new(Inner { node, trace, random, state: Mutex::new(state) }))
     }
@@ -106,8 +85,7 @@ impl SimDisk {
 
     /// Everything is gone: an empty disk of the same speed.
     pub(crate) fn wipe(&self) {
-        let mut state = self.0.state.lock();
-        (state.image, state.flips) = (MemoryDisk::new(), Vec::new());
+        self.0.state.lock().image = MemoryDisk::new();
     }
 
     /// Replaces the content by a [`Self::copy`].
@@ -149,29 +127,14 @@ impl SimDisk {
     /// Flips a random bit of a random file whose path contains `part`. Returns where.
     pub fn flip_bit(&self, part: &str) -> Option<(PathBuf, u64)> {
         let random = &self.0.random;
-        let mut state = self.0.state.lock();
+        let state = self.0.state.lock();
         let mut files = state.image.files();
         files.retain(|(path, bytes)| *bytes > 0 && path.to_string_lossy().contains(part));
         let at = usize::try_from(random.below(files.len() as u64)).unwrap_or(0);
         let (path, bytes) = files.into_iter().nth(at)?;
         let offset = random.below(bytes);
         let bit = u8::try_from(random.below(8)).unwrap_or(0);
-        if !state.image.flip_bit(&path, offset, bit) {
-            return None;
-        }
-        let byte = byte_at(&state.image, &path, offset)?;
-        state.flips.push(BitFlip { path: path.clone(), offset, bit, byte });
-        Some((path, offset))
-    }
-
-    /// Reverts the bit flips that have not been overwritten. Returns whether there were any.
-    pub(crate) fn revert_flips(&self) -> bool {
-        let (mut state, mut has_reverted) = (self.0.state.lock(), false);
-        while let Some(BitFlip { path, offset, bit, byte }) = state.flips.pop() {
-            has_reverted |= byte_at(&state.image, &path, offset) == Some(byte)
-                && state.image.flip_bit(&path, offset, bit);
-        }
-        has_reverted
+        state.image.flip_bit(&path, offset, bit).then_some((path, offset))
     }
 
     /// What the disk holds now, as a disk of its own: for looking into it.

@@ -28,10 +28,6 @@ pub(crate) struct Hooks {
     overlaps: RefCell<Overlaps>,
     /// For each node and failpoint: which of the next operations fail, counted from 0.
     failures: RefCell<BTreeMap<(u32, &'static str), Range<u64>>>,
-    /// The replicas that have installed a snapshot, and have not fetched a history since.
-    unfetched: RefCell<BTreeSet<(NodeId, u32)>>,
-    /// The last index of each replica's checkpoint.
-    checkpoints: RefCell<BTreeMap<(NodeId, u32), u64>>,
 }
 
 impl Hooks {
@@ -42,14 +38,6 @@ impl Hooks {
 
     pub(crate) fn knobs_read(&self) -> BTreeSet<&'static str> {
         self.knobs_read.borrow().clone()
-    }
-
-    pub(crate) fn unfetched(&self) -> BTreeSet<(NodeId, u32)> {
-        self.unfetched.borrow().clone()
-    }
-
-    pub(crate) fn checkpoint_index(&self, node: NodeId, partition: u32) -> u64 {
-        self.checkpoints.borrow().get(&(node, partition)).copied().unwrap_or(0)
     }
 
     pub(crate) fn overlaps(&self) -> RefMut<'_, Overlaps> {
@@ -117,14 +105,6 @@ impl Simulator for Hooks {
         let Some((probe, node)) = Probe::named(name).zip(acting_node()) else { return };
         let hit = Hit { probe, node: NodeId(node), partition, value };
         self.overlaps().observe(hit);
-        if matches!(probe, Probe::SnapshotInstalled | Probe::CheckpointStored) {
-            self.checkpoints.borrow_mut().insert((hit.node, partition), value);
-        }
-        if probe == Probe::SnapshotInstalled {
-            self.unfetched.borrow_mut().insert((hit.node, partition));
-        } else if probe == Probe::HistoryFetched {
-            self.unfetched.borrow_mut().remove(&(hit.node, partition));
-        }
         self.listeners.borrow_mut().retain_mut(|listener| listener(hit).is_continue());
     }
 }

@@ -36,8 +36,10 @@ pub enum Probe {
     Quiesced,
     /// Such a leader has work again.
     Woken,
-    /// A view is about to replace its database with that of another replica.
+    /// A view has caught up from another replica, or is about to replace its database with that one's.
     HistoryFetched,
+    /// A view has written a chunk of another replica's rows, and more follow.
+    HistoryChunk,
     /// A comparison of state digests has raised an alarm; the value is the log entry.
     Diverged,
     /// The journal has rejected an entry that is larger than half a segment.
@@ -65,6 +67,7 @@ impl Probe {
             "group.quiesced" => Self::Quiesced,
             "group.woken" => Self::Woken,
             "history.fetched" => Self::HistoryFetched,
+            "history.delta" => Self::HistoryChunk,
             "replica.diverged" => Self::Diverged,
             "journal.oversized" => Self::OversizedEntry,
             "broker.fenced" => Self::Fenced,

@@ -21,6 +21,7 @@ pub(crate) const KNOBS: &[(&str, &[u64])] = &[
     ("ROUND_DUE_COMMANDS_MAX", &[1, 4]),
     ("ROUNDS_IN_FLIGHT_MAX", &[2, 4, 16]),
     ("REPLAY_READ_BYTES", &[1, 4_096]),
+    ("RETAINED_CHECKPOINTS_MAX", &[0, 0, 2]),
     ("DUE_SLEEP_MAX_MS", &[200, 1_000]),
     // Replication.
     ("RAFT_APPEND_BYTES", &[512, 8_192]),
@@ -55,6 +56,7 @@ pub(crate) const KNOBS: &[(&str, &[u64])] = &[
     ("ROWS_WAITING_MAX", &[8, 64]),
     ("ROWS_DEFERRED_MIN", &[1, 4]),
     ("BACKLOG_BYTES_MAX", &[1_024, 65_536]),
+    ("DELTA_CHUNK_BYTES", &[512, 4_096]),
     // Whole pages only.
     ("COPY_PIECE_BYTES", &[32_768, 131_072]),
     ("COPY_PAUSE", &[20, 2_000, 3_000]),
@@ -68,7 +70,7 @@ const OVERRIDE_PERCENTS: [usize; 4] = [20, 50, 50, 90];
 
 /// Knobs whose production value keeps the log of a short run from ever being purged, so that no
 /// replica would need a snapshot or the history of another one.
-const PURGE_KNOBS: [&str; 2] = ["ACKNOWLEDGE_PAUSE", "FEED_TELL_MS"];
+const PURGE_KNOBS: [&str; 3] = ["ACKNOWLEDGE_PAUSE", "RETAINED_CHECKPOINTS_MAX", "FEED_TELL_MS"];
 
 /// Chance that a run overrides one of those, in percent.
 const PURGE_OVERRIDE_PERCENT: usize = 85;

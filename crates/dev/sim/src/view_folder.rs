@@ -90,14 +90,6 @@ impl ViewFolder {
         self.stored.take();
     }
 
-    /// Whether it has a file of this name.
-    pub(crate) fn contains(&self, name: &str) -> bool {
-        match self.mounted.borrow().as_ref() {
-            Some(mounted) => or_abort(mounted.folder.path().join(name).try_exists()),
-            None => self.stored.borrow().contains_key(name),
-        }
-    }
-
     /// Its files, as a snapshot of the disk would have them.
     pub(crate) fn copy(&self) -> Files {
         let mounted = self.mounted.borrow();

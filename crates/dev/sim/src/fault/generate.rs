@@ -212,6 +212,7 @@ impl Maker {
         let mut targets = vec![(any_ms, CheckpointWritten), (any_ms, CheckpointStored)];
         targets.extend([(any_ms / 2, Elected), (any_ms / 2, SnapshotInstalled)]);
         targets.extend([(any_ms / 2, Probe::Quiesced), (any_ms / 2, Probe::Woken)]);
+        targets.push((any_ms / 2, Probe::HistoryChunk));
         for planned in &self.planned {
             targets.extend(probes_of(&planned.fault).iter().map(|probe| (planned.at_ms, *probe)));
         }

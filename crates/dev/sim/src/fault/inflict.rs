@@ -6,7 +6,6 @@ use skep_broker_api::PartitionRole;
 use skep_env::DiskOperation;
 use tokio::time::Instant;
 
-use super::last_copy::has_last_copy;
 use super::rollback::roll_back;
 use super::scaling::{manage, request_of};
 use super::{Backups, Fault, Outages, Planned};
@@ -227,7 +226,7 @@ async fn disks(injector: &Injector, fault: &Fault, lasting: Duration) {
             outages.damage(NodeId(*node));
             cluster.disk(NodeId(*node)).flip_bit("journal");
         }
-        Fault::DamageView { node } if !has_last_copy(cluster, NodeId(*node)) => {
+        Fault::DamageView { node } => {
             crash(cluster, outages, NodeId(*node), Crash::Kill, Instant::now() + lasting);
             cluster.node(NodeId(*node)).view.damage();
         }
@@ -238,7 +237,7 @@ async fn disks(injector: &Injector, fault: &Fault, lasting: Duration) {
             tokio::time::sleep(lasting).await;
             hooks.fail(NodeId(*node), failpoint, 0..0);
         }
-        Fault::Wipe { node } if !has_last_copy(cluster, NodeId(*node)) => {
+        Fault::Wipe { node } => {
             outages.damage(NodeId(*node));
             outages.keep_down(NodeId(*node), Instant::now() + lasting);
             cluster.wipe(NodeId(*node));

@@ -4,7 +4,6 @@ mod backups;
 mod budget;
 mod generate;
 mod inflict;
-mod last_copy;
 mod operations;
 mod operator;
 mod rollback;

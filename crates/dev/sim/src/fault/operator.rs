@@ -10,7 +10,6 @@ use skep_broker_api::PartitionHealth;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use super::last_copy::has_last_copy;
 use crate::check::Violation;
 use crate::cluster::{NodeId, SimCluster};
 use crate::life::Crash;
@@ -146,10 +145,7 @@ impl Operator {
         let mut known = self.outages.0.borrow_mut();
         if known.damaged.contains(&node) {
             drop(known);
-            // A bit flip is found only later, when the disk may have the last copy.
-            if !(has_last_copy(&self.cluster, node) && self.cluster.disk(node).revert_flips()) {
-                self.cluster.wipe(node);
-            }
+            self.cluster.wipe(node);
         } else {
             known.refusals.insert(node, reason);
         }

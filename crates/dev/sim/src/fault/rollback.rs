@@ -8,7 +8,6 @@ use skep_env::{MemoryDisk, read_file};
 use tokio::time::{Instant, sleep};
 
 use super::Outages;
-use super::last_copy::has_last_copy;
 use crate::cluster::{NodeId, SimCluster};
 use crate::life::Crash;
 
@@ -43,9 +42,6 @@ pub(super) async fn roll_back(
     outages.keep_down(*absent, Instant::now() + lasting);
     cluster.crash(*absent, Crash::Kill);
     sleep(lasting).await;
-    if has_last_copy(cluster, id) {
-        return;
-    }
     for peer in present {
         outages.keep_down(*peer, Instant::now() + HEAD_START);
         cluster.crash(*peer, Crash::Kill);

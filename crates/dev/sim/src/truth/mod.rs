@@ -7,6 +7,7 @@ pub(crate) mod identity;
 pub(crate) mod keys;
 mod list;
 pub(crate) mod reads;
+mod replicas;
 mod searches;
 mod views;
 
@@ -79,6 +80,11 @@ async fn compare(
                 found.extend(views::check(cluster, *replica, position, &list, expired_ms).await);
             }
             if let Some(seeds) = searches {
+                let nodes = replicas.iter().filter(|(_, of)| *of == partition).map(|it| it.0);
+                found.extend(
+                    replicas::check(cluster, &nodes.collect::<Vec<_>>(), (partition, position))
+                        .await,
+                );
                 found.extend(searches::check(cluster, seeds, (partition, position), &list).await);
             }
             // When the log has grown meanwhile, views may be ahead of the list.

@@ -99,8 +99,8 @@ fn a_replica_is_reopened_during_a_purge() {
 }
 
 #[test]
-fn a_rollback_spares_the_last_complete_history() {
-    holds("a-rollback-spares-the-last-complete-history");
+fn a_rollback_while_two_replicas_catch_up_loses_no_history() {
+    holds("a-rollback-while-two-replicas-catch-up");
 }
 
 #[test]
@@ -268,6 +268,6 @@ fn a_restore_while_the_keys_are_ahead_of_the_clock_reuses_none() {
 }
 
 #[test]
-fn damage_spares_the_last_complete_history() {
-    holds("damage-spares-the-last-complete-history");
+fn damage_while_two_replicas_catch_up_loses_no_history() {
+    holds("damage-while-two-replicas-catch-up");
 }
