@@ -4,6 +4,7 @@
 
 mod access;
 mod brokers;
+mod catch_up;
 mod compare;
 mod counts;
 mod endurance;
@@ -66,10 +67,15 @@ pub(crate) struct Options {
           value_parser = clap::value_parser!(u64).range(10..),
           conflicts_with_all = ["decisions", "view", "access", "sizing", "rival", "counts", "overload", "drift", "long_running", "against", "baseline"])]
     import: Option<u64>,
+    /// Stop one of three brokers for so long, and measure the bytes that it receives to catch up; Linux only
+    #[arg(long, value_name = "SECONDS", num_args = 0..=1, default_missing_value = "600",
+          value_parser = clap::value_parser!(u32).range(60..),
+          conflicts_with_all = ["publish", "decisions", "view", "access", "sizing", "rival", "counts", "overload", "drift", "long_running", "import", "against", "baseline"])]
+    catch_up: Option<u32>,
     /// Another `skep` to compare with, like `--against COMMIT`; with `--access`, to compare the unprotected server with
     #[arg(long, value_name = "FILE", conflicts_with_all = ["decisions", "view", "sizing"])]
     baseline: Option<PathBuf>,
-    /// Instances in the history in which `--view` and `--publish` search
+    /// Instances in the history of `--view`, `--catch-up` and `--publish`
     #[arg(long, default_value_t = 1_000_000)]
     instances: u64,
     /// Measure this program instead of a release build of the sources; `--view` needs `examples/history` beside it
@@ -201,6 +207,11 @@ pub(crate) fn run(options: Options) -> Outcome {
     if let Some(count) = options.import {
         let (table, verdict) =
             import::run(&binary, &load.folder, options.sizing.first_port, count)?;
+        return options.finish(&table).and(verdict);
+    }
+    if let Some(seconds) = options.catch_up {
+        let (table, verdict) =
+            catch_up::run(&binary, &load, options.sizing.first_port, options.instances, seconds)?;
         return options.finish(&table).and(verdict);
     }
     if options.access {

@@ -1,4 +1,4 @@
-//! The broker processes of `--sizing`, `--long-running` and a comparison.
+//! The broker processes of `--sizing`, `--long-running`, `--catch-up` and a comparison.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -19,7 +19,7 @@ pub(super) const COUNT: u16 = 3;
 pub(super) const FIRST_PORT: u16 = 20_000;
 
 /// The broker that is killed; clients use broker 0.
-const VICTIM: u16 = COUNT - 1;
+pub(super) const VICTIM: u16 = COUNT - 1;
 
 /// Pause between two looks at the topology: the resolution of a failover.
 const POLL: Duration = Duration::from_millis(5);
@@ -186,8 +186,17 @@ impl Brokers {
             leaders(topology, |id| id != VICTIM) == partitions
         })?;
         let time = killed.elapsed();
+        self.start_victim().map(|()| time)
+    }
+
+    pub(super) fn stop_victim(&mut self) -> Result<(), String> {
+        self.instances[usize::from(VICTIM)].stop()
+    }
+
+    /// Starts it on its data, and waits until it is ready.
+    pub(super) fn start_victim(&mut self) -> Result<(), String> {
         self.instances[usize::from(VICTIM)] = self.settings.start(VICTIM)?;
-        Ok(time)
+        Ok(())
     }
 
     fn wait_for(&self, what: &str, holds: impl Fn(&Value) -> bool) -> Result<(), String> {
