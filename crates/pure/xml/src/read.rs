@@ -19,8 +19,9 @@ pub fn read<'a>(text: &'a str, kind: &FileKind) -> Result<Document<'a>, Violatio
         return Err(Violations::of_file(0, reason));
     }
     Scan::new(text, kind).run()?;
+    // Patch releases of roxmltree add fields.
     let options =
-        ParsingOptions { allow_dtd: false, nodes_limit: XML_NODES_MAX, entity_resolver: None };
+        ParsingOptions { allow_dtd: false, nodes_limit: XML_NODES_MAX, ..Default::default() };
     Document::parse_with_options(text, options).map_err(|error| {
         let line = error.pos().row;
         let reason = match error {
