@@ -6,7 +6,7 @@ use crate::{revision, system_test, workspace};
 use std::path::PathBuf;
 
 /// The releases that a rolling upgrade starts from, newest first.
-pub(crate) const RELEASES: [&str; 3] = ["7789150c", "393a4a5c", "11899db"];
+pub(crate) const RELEASES: [&str; 4] = ["609e15b7", "7789150c", "393a4a5c", "11899db"];
 
 /// Arguments of `upgrade-test`.
 #[derive(clap::Args)]

@@ -11,6 +11,7 @@ use crate::cluster::{CALM, finish, work};
 use checks::{Api, expect};
 use serde_json::json;
 use sink::Sink;
+use skep_protocol::FeatureLevel;
 use skep_system_tests::poll;
 use std::path::PathBuf;
 
@@ -24,7 +25,9 @@ enum Release {
 }
 
 /// The feature level of the present release.
-const PRESENT_LEVEL: u64 = 4;
+fn present_level() -> u64 {
+    FeatureLevel::LATEST.number().into()
+}
 
 /// Each step: its name, the node, its release, and whether the feature level has risen afterwards.
 const STEPS: [(&str, &str, Release, bool); 11] = [
@@ -67,10 +70,10 @@ pub(crate) fn run(settings: &Settings) -> Result<(), String> {
     let folder = settings.folder.join("upgrade");
     let cluster = Cluster::start_from(previous.as_ref(), settings, &folder, &options)?;
     let previous_level = Api::of(&cluster, "broker-0")?.supported_feature_level()?;
-    expect(previous_level <= PRESENT_LEVEL, || {
+    expect(previous_level <= present_level(), || {
         format!("{previous} supports feature level {previous_level}, so it is a later release")
     })?;
-    println!("from feature level {previous_level} to {PRESENT_LEVEL}");
+    println!("from feature level {previous_level} to {}", present_level());
     let previous = previous.into();
     let mut upgrade =
         Upgrade { settings, previous, previous_level, cluster, upgraded: None, groups: 0 };
@@ -86,7 +89,7 @@ pub(crate) fn run(settings: &Settings) -> Result<(), String> {
             // Every partition has a leader of each release at some time.
             upgrade.cluster.run(&["rebalance"])?;
             std::thread::sleep(2 * CALM);
-            upgrade.check_level(if has_risen { PRESENT_LEVEL } else { previous_level })?;
+            upgrade.check_level(if has_risen { present_level() } else { previous_level })?;
             let finished = load.ledger.lock().finished_instances();
             checks::history_of(&upgrade.cluster, node, &finished)
         });
@@ -104,7 +107,7 @@ pub(crate) fn run(settings: &Settings) -> Result<(), String> {
         checks::replicas_are_equal(&upgrade.cluster),
         checks::histories_and_export(&upgrade.cluster, &finished, &sink),
         checks::logs_are_clean(&upgrade.cluster),
-        if previous_level == PRESENT_LEVEL {
+        if previous_level == present_level() {
             upgrade.previous_release_still_starts()
         } else {
             upgrade.previous_release_is_refused()
@@ -180,7 +183,7 @@ impl Upgrade<'_> {
             Err(message) if message.contains(words) => Ok(()),
             other => Err(format!("the previous release was not refused with '{words}': {other:?}")),
         };
-        let level = format!("feature level {PRESENT_LEVEL}");
+        let level = format!("feature level {}", present_level());
         refused(self.restart("broker-0", Release::Previous), &level)?;
         let wiped = self.cluster.run(&["wipe", "broker-0", "--wait=60"]).map(drop);
         refused(wiped, "can no longer be rolled back")?;
