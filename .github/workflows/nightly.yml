@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [advisories, long, valgrind, sim, mutations, size, counts, crash, cluster, chaos, upgrade, s3, login, operaton, feel-oracle, placement, kubernetes, runtimes, launchers, fuzz]
+        step: [advisories, long, valgrind, sim, mutations, size, counts, crash, cluster, chaos, upgrade, s3, login, operaton, feel-oracle, placement, kubernetes, runtimes, launchers, libraries, fuzz]
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     # The cluster and Kubernetes tests need root, namespaces, and an init that reaps processes.

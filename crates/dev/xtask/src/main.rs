@@ -26,6 +26,7 @@ mod install;
 mod keycloak;
 mod kube_test;
 mod launcher_test;
+mod library_test;
 mod lint;
 mod monitoring;
 mod nightly;
@@ -142,6 +143,8 @@ enum Task {
     Aarch64Test(aarch64_test::Options),
     /// Install from the archive and by cargo install --git, and follow the README with each
     InstallTest,
+    /// Build and test skep-feel, skep-dmn and skep-client outside the workspace, with the newest dependencies
+    LibraryTest,
     /// Kill a server under load repeatedly, and check that no acknowledged command is lost
     CrashTest {
         /// How often it is killed
@@ -219,6 +222,7 @@ fn main() -> ExitCode {
         Task::RuntimeTest(options) => runtime_test::run(&options),
         Task::Aarch64Test(options) => aarch64_test::run(&options),
         Task::InstallTest => install::run(),
+        Task::LibraryTest => library_test::run(),
         Task::CrashTest { rounds, seed, debug } => crash::run(rounds, seed, debug),
         Task::ClusterTest(options) => cluster_test::test(&options),
         Task::BackupTest(options) => backup_test::run(&options),

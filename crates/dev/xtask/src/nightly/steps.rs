@@ -57,6 +57,7 @@ pub(super) enum Step {
     Kubernetes,
     Runtimes,
     Launchers,
+    Libraries,
     Fuzz,
 }
 
@@ -132,6 +133,7 @@ impl Step {
             Self::Kubernetes => only("kube-test", names::kubernetes_scenarios(root)?),
             Self::Runtimes => only("runtime-test", names::runtime_scenarios(root)?),
             Self::Launchers => fixed([xtask("launcher-test --build")]),
+            Self::Libraries => fixed([xtask("library-test").requiring(Evidence::PassedTest)]),
             Self::Fuzz => only("fuzz", names::fuzz_targets(root)?),
         })
     }
@@ -181,6 +183,15 @@ impl Step {
                 Path("packages"),
                 Path("examples/testing"),
                 Path("docs/testing.md"),
+            ],
+            Self::Libraries => &[
+                Tests("skep-feel"),
+                Tests("skep-dmn"),
+                Tests("skep-client"),
+                Path("crates/feel/tests"),
+                Path("crates/dmn/tests"),
+                Path("crates/client/tests"),
+                Path("crates/runtime/http/tests"),
             ],
             Self::Fuzz => &[Crate("skep-fuzz"), Path("fuzz/examples")],
         }
@@ -249,7 +260,8 @@ impl Step {
             | Self::Mutations
             | Self::Crash
             | Self::Cluster
-            | Self::Chaos => Needs::default(),
+            | Self::Chaos
+            | Self::Libraries => Needs::default(),
         }
     }
 
@@ -454,6 +466,7 @@ mod tests {
             ("tests/compat/placement/main.py", &[Verify, Placement]),
             ("deploy/helm/skep/values.yaml", &[Verify, Kubernetes, Runtimes]),
             ("packages/python/new.py", &[Verify, Launchers]),
+            ("crates/client/tests/worker.rs", &[Verify, Libraries]),
             ("fuzz/fuzz_targets/new.rs", &[Verify, Fuzz]),
         ] {
             assert_eq!(covering(path), steps, "{path}");
