@@ -6,6 +6,8 @@
 //!
 //! - [`task`]: a dedicated body is a thread in production. In a simulation it is a task of its
 //!   node, and dropping the node's tasks simulates its crash.
+//! - [`blocking()`]: a task on a network thread calls the disk only inside it. With debug assertions,
+//!   [`OsDisk`] panics otherwise.
 //! - [`fault`]: fault points that operators arm in the release binary, on a node started with
 //!   `--chaos`. On any other node they cost one branch per frame or crash point.
 //! - [`simulation`]: the simulator's hooks. [`knob!`] reads a limit that the simulator randomises,
@@ -14,6 +16,7 @@
 //! This crate never knows the domain: no records, process models or process instances.
 
 mod background;
+mod blocking;
 pub mod build;
 pub mod cgroup;
 mod clock;
@@ -33,6 +36,7 @@ pub mod usage;
 pub mod watch;
 
 pub use background::{IncrementalSync, give_way};
+pub use blocking::{BlockingMutex, blocking};
 pub use clock::{ChangeListener, Clock, ControlledClock, SystemClock};
 pub use disk::{
     DirectWriter, Disk, DiskFile, DiskOperation, Faults, FaultyDisk, FolderLock, MemoryDisk,

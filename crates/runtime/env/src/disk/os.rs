@@ -10,6 +10,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::{DirectWriter, Disk, DiskFile, FolderLock, OpenMode};
+use crate::blocking::assert_may_block;
 use crate::descriptors;
 
 /// The file system of the operating system (Unix).
@@ -29,6 +30,7 @@ impl FolderLock for OsLock {}
 
 impl DiskFile for OsFile {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
+        assert_may_block("read_at");
         loop {
             match self.0.read_at(buffer, offset) {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
@@ -38,6 +40,7 @@ impl DiskFile for OsFile {
     }
 
     fn write_at(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        assert_may_block("write_at");
         self.0.write_all_at(data, offset)
     }
 
@@ -46,14 +49,17 @@ impl DiskFile for OsFile {
     }
 
     fn preallocate(&self, len_bytes: u64) -> io::Result<()> {
+        assert_may_block("preallocate");
         system::preallocate(&self.0, len_bytes)
     }
 
     fn sync_data(&self) -> io::Result<()> {
+        assert_may_block("sync_data");
         self.0.sync_data()
     }
 
     fn set_len(&self, len_bytes: u64) -> io::Result<()> {
+        assert_may_block("set_len");
         self.0.set_len(len_bytes)
     }
 
@@ -64,6 +70,7 @@ impl DiskFile for OsFile {
 
 impl Disk for OsDisk {
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Arc<dyn DiskFile>> {
+        assert_may_block("open");
         let mut options = OpenOptions::new();
         options.read(true);
         match mode {
@@ -79,14 +86,17 @@ impl Disk for OsDisk {
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
+        assert_may_block("rename");
         fs::rename(from, to)
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {
+        assert_may_block("remove");
         fs::remove_file(path)
     }
 
     fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
+        assert_may_block("list");
         let mut names = Vec::new();
         for entry in descriptors::open(|| fs::read_dir(folder))? {
             // Skep makes no name that is not UTF-8, so nobody looks for one.
@@ -99,6 +109,7 @@ impl Disk for OsDisk {
     }
 
     fn create_dir(&self, folder: &Path) -> io::Result<()> {
+        assert_may_block("create_dir");
         let missing: Vec<&Path> = folder.ancestors().take_while(|it| !it.exists()).collect();
         let mode = missing.last().map_or(0o700, |outermost| folder_mode(outermost));
         DirBuilder::new().recursive(true).mode(mode).create(folder)?;
@@ -114,22 +125,27 @@ impl Disk for OsDisk {
     }
 
     fn remove_dir(&self, folder: &Path) -> io::Result<()> {
+        assert_may_block("remove_dir");
         fs::remove_dir(folder)
     }
 
     fn sync_dir(&self, folder: &Path) -> io::Result<()> {
+        assert_may_block("sync_dir");
         descriptors::open(|| File::open(folder))?.sync_all()
     }
 
     fn free_bytes(&self, folder: &Path) -> io::Result<u64> {
+        assert_may_block("free_bytes");
         Ok(system::room(folder)?.free)
     }
 
     fn total_bytes(&self, folder: &Path) -> io::Result<u64> {
+        assert_may_block("total_bytes");
         Ok(system::room(folder)?.total)
     }
 
     fn lock(&self, path: &Path, holder: &str) -> io::Result<Box<dyn FolderLock>> {
+        assert_may_block("lock");
         let folder = lock_folder(path.parent().unwrap_or(Path::new(".")))?;
         let mut options = OpenOptions::new();
         options.mode(file_mode(path));
