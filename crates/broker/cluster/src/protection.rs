@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 
 use parking_lot::Mutex;
 use skep_broker_api::Protection;
-use skep_env::Disk;
+use skep_env::{Disk, blocking};
 
 /// This node's copy of the register.
 #[derive(Default)]
@@ -20,7 +20,9 @@ pub struct ProtectionRecord {
     own: AtomicU8,
     /// `None` on a gateway.
     folder: Option<(Arc<dyn Disk>, PathBuf)>,
-    stored: Mutex<Protection>,
+    /// The level that the marker has.
+    stored: AtomicU8,
+    writing: Mutex<()>,
 }
 
 impl ProtectionRecord {
@@ -31,7 +33,8 @@ impl ProtectionRecord {
             current: AtomicU8::new(stored as u8),
             own: AtomicU8::default(),
             folder: Some((disk.clone(), folder.to_owned())),
-            stored: Mutex::new(stored),
+            stored: AtomicU8::new(stored as u8),
+            writing: Mutex::default(),
         })
     }
 
@@ -58,6 +61,10 @@ impl ProtectionRecord {
     /// Raises the level, and returns whether it is new. It takes effect even if the disk fails; the next call stores it.
     pub fn learn(&self, level: Protection) -> bool {
         let is_new = self.current() < level;
+        // Every status frame comes here, and must not wait for another link's write.
+        if !is_new && self.writing.is_locked() {
+            return false;
+        }
         if let Err(error) = self.raise(level)
             && is_new
         {
@@ -69,12 +76,18 @@ impl ProtectionRecord {
     fn raise(&self, level: Protection) -> io::Result<()> {
         self.current.fetch_max(level as u8, Ordering::AcqRel);
         let Some((disk, folder)) = &self.folder else { return Ok(()) };
-        let (mut stored, current) = (self.stored.lock(), self.current());
-        if *stored < current {
-            current.write(&**disk, folder)?;
-            *stored = current;
+        let is_stored = |level: Protection| self.stored.load(Ordering::Acquire) >= level as u8;
+        if is_stored(self.current()) {
+            return Ok(());
         }
-        Ok(())
+        blocking(|| {
+            let (_writing, current) = (self.writing.lock(), self.current());
+            if !is_stored(current) {
+                current.write(&**disk, folder)?;
+                self.stored.store(current as u8, Ordering::Release);
+            }
+            Ok(())
+        })
     }
 }
 

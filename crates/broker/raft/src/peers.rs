@@ -55,6 +55,12 @@ pub trait Peers: Send + Sync + 'static {
         true
     }
 
+    /// Resolves when a replica that had no data, or was rolled back, may begin to vote and acknowledge. From then on
+    /// this node's earlier disks are outdated, which its peers have to know first (ADR 69).
+    fn supersede_earlier_disks(&self) -> BoxFuture<'static, ()> {
+        Box::pin(async {})
+    }
+
     /// All nodes of the cluster, with or without an assigned replica; empty for a single node.
     fn possible(&self) -> Vec<u64> {
         Vec::new()

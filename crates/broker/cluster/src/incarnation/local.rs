@@ -5,10 +5,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use skep_broker_api::{ClusterConfig, Identity, read_json};
-use skep_env::{Disk, Random, read_file, replace_file, watch};
+use skep_env::{BlockingMutex, Disk, Random, blocking, read_file, replace_file, watch};
 use skep_protocol::{EntryId, PartitionId};
 
 use crate::incarnation::{BackupRef, Claim, ClaimStatus, Incarnation, LEGACY_FOLDER, new_id};
@@ -98,13 +97,13 @@ pub struct LocalIncarnation {
     /// `None` on a gateway.
     folder: Option<(Arc<dyn Disk>, PathBuf)>,
     stored: watch::Sender<Arc<StoredIncarnation>>,
-    changing: Mutex<()>,
+    changing: BlockingMutex<()>,
 }
 
 impl LocalIncarnation {
     fn new(folder: Option<(Arc<dyn Disk>, PathBuf)>, stored: StoredIncarnation) -> Arc<Self> {
         let stored = watch::Sender::new(Arc::new(stored));
-        Arc::new(Self { folder, stored, changing: Mutex::default() })
+        Arc::new(Self { folder, stored, changing: BlockingMutex::default() })
     }
 
     /// An incarnation that is kept only in memory, for a gateway.
@@ -191,7 +190,7 @@ impl LocalIncarnation {
             return Ok(false);
         }
         if let Some((disk, folder)) = &self.folder {
-            next.write(&**disk, folder)?;
+            blocking(|| next.write(&**disk, folder))?;
         }
         self.stored.send_replace(Arc::new(next));
         Ok(true)
@@ -210,6 +209,6 @@ impl LocalIncarnation {
     /// Makes every later start fail with this reason.
     pub(crate) fn fence(&self, reason: &str) -> io::Result<()> {
         let Some((disk, folder)) = &self.folder else { return Ok(()) };
-        replace_file(&**disk, folder, FENCE_NAME, format!("{reason}\n").as_bytes())
+        blocking(|| replace_file(&**disk, folder, FENCE_NAME, format!("{reason}\n").as_bytes()))
     }
 }

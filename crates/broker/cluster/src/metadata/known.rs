@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use skep_broker_api::ClusterConfig;
-use skep_env::watch;
+use skep_env::{BlockingMutex, blocking, watch};
 
 use crate::metadata::store::MetadataStore;
 
@@ -14,14 +13,14 @@ pub struct KnownConfig {
     sender: watch::Sender<Option<Arc<ClusterConfig>>>,
     /// The lock serialises writers: links and the metadata group may learn the same version at once, and would share
     /// one temporary file.
-    store: Arc<Mutex<Option<MetadataStore>>>,
+    store: Arc<BlockingMutex<Option<MetadataStore>>>,
 }
 
 impl KnownConfig {
     /// Starts without a configuration. A gateway passes no store, and keeps it only in memory.
     #[must_use]
     pub fn new(store: Option<MetadataStore>) -> Self {
-        Self { sender: watch::Sender::new(None), store: Arc::new(Mutex::new(store)) }
+        Self { sender: watch::Sender::new(None), store: Arc::new(BlockingMutex::new(store)) }
     }
 
     /// Adopts a committed configuration if it is newer than the known one, and returns whether it was.
@@ -35,7 +34,7 @@ impl KnownConfig {
             return false;
         }
         if let Some(store) = &*store
-            && let Err(error) = store.remember(&config)
+            && let Err(error) = blocking(|| store.remember(&config))
         {
             // Not fatal: after a restart, this node learns it from the others again.
             tracing::warn!(%error, version, "the cluster configuration could not be stored");
@@ -53,7 +52,7 @@ impl KnownConfig {
     pub(crate) fn replace(&self, config: Option<ClusterConfig>) -> std::io::Result<()> {
         let store = self.store.lock();
         if let (Some(store), Some(config)) = (&*store, &config) {
-            store.remember(config)?;
+            blocking(|| store.remember(config))?;
         }
         self.sender.send_replace(config.map(Arc::new));
         Ok(())

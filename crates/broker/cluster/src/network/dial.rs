@@ -137,10 +137,9 @@ async fn attempt(
     if purpose == ConnectionPurpose::Introduction || cluster.link(name).is_some() {
         return Ok(theirs);
     }
-    let link = cluster.begin_link(theirs.clone());
+    let (link, mut connection) = cluster.begin_link(theirs.clone(), connection).await?;
     if let Err(error) = confirm(&mut connection).await {
-        link.close("the peer disconnected during the handshake");
-        cluster.remove_link(&link);
+        cluster.abandon(&link);
         return Err(error);
     }
     cluster.run_link(link, connection, Vec::new()).await;

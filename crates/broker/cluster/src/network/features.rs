@@ -2,6 +2,7 @@
 
 use skep_broker_api::{NodeName, Protection};
 use skep_engine::Response;
+use skep_env::blocking;
 use skep_partition::CommandResult;
 use skep_protocol::{Command, FeatureLevel, Rejection, RejectionType};
 
@@ -29,7 +30,9 @@ impl Cluster {
     }
 
     pub(super) fn learn_level(&self, level: Option<FeatureLevel>) {
-        if level.is_some_and(|level| self.parts.features.learn(level)) {
+        // This link's later frames wait for the write, because they may have records of the new level.
+        let level = level.filter(|it| self.parts.features.current() < Some(*it));
+        if level.is_some_and(|level| blocking(|| self.parts.features.learn(level))) {
             self.level_changed();
         }
     }

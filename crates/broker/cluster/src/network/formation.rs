@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use skep_broker_api::{ClusterConfig, NodeName};
+use skep_env::BlockingMutex;
 use skep_raft::quorum;
 use tokio::time::{Instant, sleep};
 
@@ -40,7 +41,7 @@ pub(super) struct Unlinked {
     /// The token of the online restore to whose data another broker has switched.
     switched_to: Mutex<Option<u64>>,
     /// Held while the incarnation or the configuration changes, so that no configuration outlives its incarnation.
-    pub(super) switching: Mutex<()>,
+    pub(super) switching: BlockingMutex<()>,
 }
 
 struct Report {
@@ -264,6 +265,9 @@ impl Cluster {
             self.parts
                 .known
                 .replace(Some(ClusterConfig { message_partitions, ..(*config).clone() }))?;
+        }
+        if before.claim.status == ClaimStatus::Empty {
+            self.parts.progress.iter().try_for_each(|it| it.store_empty())?;
         }
         let config = next.config.clone();
         if !self.parts.local.replace(before, next)? {

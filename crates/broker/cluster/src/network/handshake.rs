@@ -7,7 +7,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use skep_broker_api::NodeName;
+use skep_broker_api::limits::HEARTBEAT;
 use skep_env::net::Connection;
+use skep_env::{blocking, task};
+use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use crate::limits::{GATEWAY_HANDSHAKE_TIMEOUT, HANDSHAKE_TIMEOUT_MIN};
@@ -71,6 +74,23 @@ pub(crate) async fn introduce(
 /// Dialling side: keeps the connection as a link.
 pub(crate) async fn confirm(connection: &mut Connection) -> Result<(), HandshakeError> {
     send(connection, &Frame::Heartbeat).await
+}
+
+/// Sends heartbeats while `work` waits for the disk. On the dialling side the first of them is the confirmation.
+pub(crate) async fn with_heartbeats<T>(
+    mut connection: Connection,
+    work: impl FnOnce() -> T,
+) -> (T, Result<Connection, HandshakeError>) {
+    let (working, mut done) = oneshot::channel::<()>();
+    let sending = task::spawn(async move {
+        while timeout(HEARTBEAT, &mut done).await.is_err() {
+            send(&mut connection, &Frame::Heartbeat).await?;
+        }
+        Ok(connection)
+    });
+    let result = blocking(work);
+    drop(working);
+    (result, sending.await.unwrap_or_else(|it| Err(HandshakeError::Unreachable(it.to_string()))))
 }
 
 /// Accepting side: waits for the peer's hello.
@@ -232,6 +252,22 @@ pub(super) mod tests {
             it.incarnation = 1;
         });
         assert!(itself.contains("itself"), "{itself}");
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn a_peer_gets_heartbeats_while_the_only_network_thread_has_work_for_the_disk() {
+        use skep_env::Network;
+        let (network, silence) = (skep_env::TcpNetwork, Duration::from_secs(60));
+        let mut listener = network.listen("127.0.0.1:0").await.unwrap();
+        let dialled = network.connect(&listener.local_address()).await.unwrap();
+        let (finish, finished) = oneshot::channel();
+        let slow = task::spawn(with_heartbeats(dialled, || finished.blocking_recv()));
+        let mut accepted = listener.accept().await.unwrap();
+        for _ in 0..2 {
+            expect_confirmation(&mut accepted, silence).await.unwrap();
+        }
+        finish.send(7).unwrap();
+        assert!(matches!(slow.await.unwrap(), (Ok(7), Ok(_))));
     }
 
     #[test]

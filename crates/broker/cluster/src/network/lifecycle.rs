@@ -8,13 +8,33 @@ use skep_env::net::Connection;
 use crate::network::announce::{can_serve, config_frame};
 use crate::network::features::status_frame;
 use crate::network::frame::{Frame, Hello};
+use crate::network::handshake::{HandshakeError, with_heartbeats};
 use crate::network::link::{Link, LinkFaults, run};
 use crate::network::metrics::BROKEN;
 use crate::network::node::Cluster;
 
 impl Cluster {
-    /// Registers a link to a peer after its hello. Frames are queued until [`Cluster::run_link`].
-    pub(super) fn begin_link(&self, peer: Hello) -> Arc<Link> {
+    /// Registers a link to a peer after its hello. Frames are queued until [`Cluster::run_link`]. Brokers first store
+    /// their progress, which may take longer than the peer waits for a heartbeat.
+    pub(super) async fn begin_link(
+        &self,
+        peer: Hello,
+        connection: Connection,
+    ) -> Result<(Arc<Link>, Connection), HandshakeError> {
+        if self.parts.progress.is_none() || peer.name.broker().is_none() {
+            return Ok((self.register(peer), connection));
+        }
+        let (link, connection) = with_heartbeats(connection, || self.register(peer)).await;
+        connection.inspect_err(|_| self.abandon(&link)).map(|connection| (link.clone(), connection))
+    }
+
+    /// Removes a link that has not run.
+    pub(super) fn abandon(&self, link: &Arc<Link>) {
+        link.close("the peer disconnected during the handshake");
+        self.remove_link(link);
+    }
+
+    fn register(&self, peer: Hello) -> Arc<Link> {
         let faults = self.parts.faults.clone().map(|points| LinkFaults::new(points, peer.name));
         let link = Link::new(peer, faults);
         let progress = self.parts.progress.as_ref().filter(|_| link.name().broker().is_some());

@@ -120,7 +120,7 @@ async fn accept_link(
         return Ok(());
     }
     let early = expect_confirmation(&mut connection, cluster.parts.link_silence).await?;
-    let link = cluster.begin_link(theirs);
+    let (link, connection) = cluster.begin_link(theirs, connection).await?;
     cluster.run_link(link, connection, early).await;
     Ok(())
 }

@@ -19,6 +19,7 @@ mod metrics;
 mod node;
 mod overload;
 mod peers;
+mod received_config;
 mod route;
 mod serve;
 mod stale_address;

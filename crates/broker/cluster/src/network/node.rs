@@ -27,6 +27,7 @@ use crate::network::frame::{
 use crate::network::link::{Link, Reply, SendError, fault_name};
 use crate::network::metrics::LINKS;
 use crate::network::overload::Overload;
+use crate::network::received_config::PendingConfig;
 use crate::network::tasks::NodeTasks;
 use crate::network::view::ClusterView;
 use crate::progress::ProgressRecord;
@@ -93,6 +94,7 @@ pub struct Cluster {
     pub zones: watch::Sender<Zones>,
     pub(super) unlinked: Unlinked,
     pub(super) overload: Overload,
+    pub(super) pending_config: PendingConfig,
     links: RwLock<BTreeMap<NodeName, Arc<Link>>>,
     /// The local replicas that receive Raft messages.
     replicas: RwLock<BTreeMap<PartitionId, Arc<RaftReplication>>>,
@@ -120,6 +122,7 @@ impl Cluster {
             zones: watch::Sender::new(Zones::default()),
             unlinked: Unlinked::default(),
             overload: Overload::default(),
+            pending_config: PendingConfig::default(),
             links: RwLock::default(),
             replicas: RwLock::default(),
             manage: OnceLock::new(),

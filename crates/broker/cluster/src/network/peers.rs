@@ -72,6 +72,17 @@ impl Peers for LinkPeers {
         cluster.link(NodeName::Broker(node)).is_some_and(|link| link.peer.claim().is_original(node))
     }
 
+    fn supersede_earlier_disks(&self) -> BoxFuture<'static, ()> {
+        let progress = self.cluster.upgrade().and_then(|it| it.parts.progress.clone());
+        Box::pin(async move {
+            match progress {
+                Some(progress) => progress.until_witnessed().await,
+                // The node has stopped.
+                None => std::future::pending().await,
+            }
+        })
+    }
+
     fn possible(&self) -> Vec<u64> {
         let config = self.cluster.upgrade().and_then(|cluster| cluster.config());
         config

@@ -4,7 +4,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
-use skep_broker_api::{BrokerError, ClusterConfig, RpcError};
+use skep_broker_api::{BrokerError, RpcError};
 use skep_env::task;
 use skep_partition::{
     ActivatedJobs, AnnouncementSink, CommandResult, DeliveryAck, JobStreamSpec, ResultSink,
@@ -71,10 +71,7 @@ impl Cluster {
             }
             Frame::Config { version, document } => {
                 link.note_config_version(version);
-                let _switching = self.unlinked.switching.lock();
-                if self.is_current(link) {
-                    self.learn(version, &document);
-                }
+                self.receive_config(link, version, document);
             }
             Frame::Manage { request, document } => self.serve_management(link, request, document),
             Frame::Hello(_) | Frame::Refused(_) => link.close("unexpected second handshake"),
@@ -161,26 +158,6 @@ impl Cluster {
         let streams = std::mem::take(&mut *link.streams.lock());
         for (_, local) in streams {
             self.parts.hub.remove_remote(local);
-        }
-    }
-
-    fn learn(&self, version: u64, document: &[u8]) {
-        if self.config().is_some_and(|known| known.version >= version) {
-            return;
-        }
-        match ClusterConfig::decode(document) {
-            Ok(config) if config.cluster_id == self.parts.cluster_id => {
-                self.parts.known.learn(Arc::new(config));
-            }
-            Ok(config) => {
-                tracing::warn!(
-                    cluster = config.cluster_id,
-                    "ignored the configuration of another cluster"
-                );
-            }
-            Err(refusal) => {
-                tracing::warn!(reason = refusal.reason, "ignored an invalid cluster configuration");
-            }
         }
     }
 

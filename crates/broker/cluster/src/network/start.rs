@@ -18,6 +18,7 @@ use crate::network::formation::form;
 use crate::network::heartbeats::send_heartbeats;
 use crate::network::listen::listen;
 use crate::network::node::Cluster;
+use crate::network::received_config::store_configs;
 
 /// Binds the cluster port. Retries while the host name does not resolve to a local address, as happens for a new pod.
 pub async fn bind(network: &dyn Network, address: &str) -> Result<Box<dyn Listener>, BrokerError> {
@@ -68,6 +69,7 @@ pub async fn start_network(
         return Err(BrokerError::internal(reason));
     }
     cluster.is_introduced.store(true, Ordering::Release);
+    cluster.spawn(store_configs(cluster.clone()));
     cluster.spawn(form(cluster.clone()));
     cluster.spawn(broadcast_status(cluster.clone()));
     cluster.spawn(broadcast_config(cluster.clone()));

@@ -2,6 +2,9 @@
 //!
 //! A broker records its own progress durably before it announces it. So if a peer knows more of a folder than the folder
 //! itself, that is an older copy, and has forgotten votes and acknowledged entries.
+//!
+//! An empty or rolled-back folder withholds its history until its first replica is about to vote or acknowledge. So it
+//! supersedes no other folder of its broker before, and that one may return intact.
 
 mod history;
 #[cfg(test)]
@@ -15,10 +18,10 @@ use std::sync::Arc;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use skep_broker_api::read_json;
-use skep_env::{Disk, Random, replace_file};
+use skep_env::{Disk, Random, blocking, replace_file};
 use tokio::sync::Notify;
 
-use crate::incarnation::{Claim, LocalIncarnation};
+use crate::incarnation::{Claim, ClaimStatus, LocalIncarnation};
 use crate::progress::history::Relation;
 
 pub use history::FolderHistory;
@@ -39,6 +42,9 @@ struct Stored {
     peers: Histories,
     /// The folder was rolled back, and not all of its replicas have caught up.
     is_rolled_back: bool,
+    /// No replica has voted or acknowledged since the folder was empty or rolled back, so `own` is not announced.
+    #[serde(default)]
+    is_withheld: bool,
 }
 
 #[derive(Default)]
@@ -50,7 +56,7 @@ struct State {
     has_rolled_forward: bool,
     /// This process has met a broker on the other side of a rollback.
     has_conflict: bool,
-    /// Counts the changes of `stored` that a concurrent flush must not undo.
+    /// Counts the changes of the incarnation, which a concurrent write must not undo.
     version: u64,
     /// The file lacks some of the peers' progress.
     is_dirty: bool,
@@ -62,6 +68,16 @@ struct State {
     has_linked: bool,
     /// Replicas that were started before the rollback was found may still be running.
     needs_restart: bool,
+    /// A replica waits until the peers have the withheld history.
+    is_awaited: bool,
+}
+
+/// What a peer's history of this broker's folder calls for.
+enum Correction {
+    /// The replicas know that they have lost data, so the folder only has to continue that history.
+    Supersede,
+    /// The folder was rolled back.
+    RollForward,
 }
 
 /// Why two brokers must not link.
@@ -81,8 +97,9 @@ pub struct ProgressRecord {
     local: Arc<LocalIncarnation>,
     random: Arc<dyn Random>,
     state: Mutex<State>,
-    /// The version that the file has. Locked during a write, and never before `state`.
-    written: Mutex<u64>,
+    /// Held during a write, and locked before `state`. Network threads lock only `state`, which a write releases.
+    writing: Mutex<()>,
+    witnessed: Notify,
     /// Signalled when there is progress to announce at once, or a rollback to act on.
     pub changed: Notify,
 }
@@ -106,9 +123,16 @@ impl ProgressRecord {
                 path.display()
             ))
         })?;
-        let stored = stored.unwrap_or_default();
+        let (mut stored, claim) = (stored.unwrap_or_default(), local.stored().claim.clone());
+        let is_empty = claim.status == ClaimStatus::Empty;
+        if is_empty {
+            let own = FolderHistory::new(claim.folder);
+            stored = Stored { own, is_withheld: true, ..Stored::default() };
+        }
         let state = Mutex::new(State {
-            began_empty: stored.own.run().is_none(),
+            began_empty: stored.own.run().is_none()
+                || (stored.is_withheld && !stored.is_rolled_back),
+            has_rolled_forward: stored.is_withheld && stored.is_rolled_back,
             stored,
             ..State::default()
         });
@@ -120,7 +144,8 @@ impl ProgressRecord {
             local,
             random,
             state,
-            written: Mutex::default(),
+            writing: Mutex::default(),
+            witnessed: Notify::new(),
             changed,
         }))
     }
@@ -132,54 +157,103 @@ impl ProgressRecord {
         if (state.stored.incarnation, state.stored.own.folder) != (claim.id(), claim.folder) {
             // The folder's clock never goes back: a peer may still receive an announcement of the last incarnation.
             let kept = Some(state.stored.own.clone()).filter(|it| it.folder == claim.folder);
+            // Founders have no predecessor, and the survivors of a forced reconfiguration vote at once.
+            let is_withheld = state.stored.is_withheld
+                && kept.is_some()
+                && state.stored.incarnation.is_none()
+                && !claim.is_original(self.node);
             let own = kept.unwrap_or_else(|| FolderHistory::new(claim.folder));
-            state.stored = Stored { incarnation: claim.id(), own, ..Stored::default() };
+            state.stored =
+                Stored { incarnation: claim.id(), own, is_withheld, ..Stored::default() };
             (state.has_linked, state.has_conflict, state.began_empty) = (false, false, true);
             state.version += 1;
         }
         state
     }
 
-    /// Writes the file, unless it has a later version.
-    fn write(&self, stored: &Stored, version: u64) -> io::Result<()> {
-        let mut written = self.written.lock();
-        if *written > version {
-            return Ok(());
-        }
-        *written = version;
-        replace_file(&*self.disk, &self.folder, PROGRESS_FILE, &serde_json::to_vec(stored)?)
+    /// Runs work that may call [`Self::store`], after all earlier writes and off the network threads.
+    fn writing<T>(&self, work: impl FnOnce(&mut MutexGuard<'_, State>) -> T) -> T {
+        blocking(|| {
+            let _writing = self.writing.lock();
+            work(&mut self.state())
+        })
     }
 
-    /// Makes a change durable, and then visible.
-    fn store(&self, state: &mut State, change: impl FnOnce(&mut Stored)) -> io::Result<()> {
-        let mut next = state.stored.clone();
+    /// Makes a change of this folder's record durable, and then visible. It also stores the peers' progress.
+    fn store(
+        &self,
+        state: &mut MutexGuard<'_, State>,
+        change: impl FnOnce(&mut Stored),
+    ) -> io::Result<()> {
+        let (mut next, version) = (state.stored.clone(), state.version);
         change(&mut next);
-        state.version += 1;
-        self.write(&next, state.version)?;
-        (state.stored, state.is_dirty, state.has_unstored_run) = (next, false, false);
-        Ok(())
+        (state.is_dirty, state.has_unstored_run) = (false, false);
+        let written = MutexGuard::unlocked(state, || {
+            replace_file(&*self.disk, &self.folder, PROGRESS_FILE, &serde_json::to_vec(&next)?)
+        });
+        if written.is_ok() && state.version == version {
+            state.stored = Stored { peers: std::mem::take(&mut state.stored.peers), ..next };
+        }
+        state.is_dirty |= written.is_err() || state.version != version;
+        written
     }
 
     /// Stores the peers' new runs at once: without them, a crash would leave this broker no witness of their restarts.
-    fn store_runs(&self, state: &mut State) {
-        if std::mem::take(&mut state.has_unstored_run) {
+    fn store_runs(&self, state: &mut MutexGuard<'_, State>) {
+        if state.has_unstored_run {
             // `flush` repeats it, and reports a failure.
             drop(self.store(state, |_| {}));
         }
     }
 
+    /// Stores that the folder is withheld. Once it has an incarnation, nothing else shows that it was empty.
+    pub(crate) fn store_empty(&self) -> io::Result<()> {
+        self.writing(|state| self.store(state, |_| {}))
+    }
+
     /// What this broker says in a handshake about its own folder and all others. A removed broker may return.
     pub(crate) fn announced(&self) -> Histories {
-        let state = self.state();
-        let mut all = state.stored.peers.clone();
-
-        all.insert(self.node, state.stored.own.clone());
+        let mut all = self.state().stored.peers.clone();
+        all.extend(self.own().map(|own| (self.node, own)));
         all
     }
 
-    /// The durable history of this broker's folder.
-    pub fn own(&self) -> FolderHistory {
-        self.state().stored.own.clone()
+    /// The durable history of this broker's folder, unless it is withheld.
+    pub fn own(&self) -> Option<FolderHistory> {
+        let state = self.state();
+        (!state.stored.is_withheld).then(|| state.stored.own.clone())
+    }
+
+    /// Resolves when a replica may vote or acknowledge: a withheld history is first stored, and sent to the peers.
+    pub(crate) async fn until_witnessed(&self) {
+        loop {
+            let witnessed = self.witnessed.notified();
+            {
+                let mut state = self.state();
+                state.is_awaited |= state.stored.is_withheld;
+                if !state.is_awaited {
+                    return;
+                }
+            }
+            self.changed.notify_one();
+            witnessed.await;
+        }
+    }
+
+    /// Ends the withholding if a replica waits for that. Then `announce` has to pass the history to the peers, and the
+    /// replica continues when it has resolved.
+    ///
+    /// # Errors
+    /// When the disk fails. The replica waits for the next call.
+    pub async fn disclose<F: Future>(&self, announce: impl FnOnce() -> F) -> io::Result<()> {
+        if !self.state().is_awaited {
+            return Ok(());
+        }
+        self.writing(|state| self.store(state, |it| it.is_withheld = false))?;
+        announce().await;
+        self.state().is_awaited = false;
+        self.witnessed.notify_waiters();
+        Ok(())
     }
 
     /// Compares a peer's histories with this broker's, and adopts those that are newer.
@@ -200,28 +274,17 @@ impl ProgressRecord {
             return Ok(());
         }
         let mut state = self.state();
-        let own = &state.stored.own;
-        if let Some(other) = theirs.get(&self.node).filter(|it| own.is_replaced_by(it)) {
-            if state.began_empty || state.has_rolled_forward {
-                // Its replicas know that they have lost data.
-                self.supersede(&mut state, other, false)?;
-            } else if state.has_linked {
-                return Err(conflict(self.node, peer, self.node));
-            } else {
-                self.roll_forward(&mut state, peer, other)?;
-            }
-        } else if let Some(witnessed) = theirs.get(&self.node).filter(|it| it.folder == own.folder)
+        if let Some(witnessed) = theirs.get(&self.node)
+            && self.correction(&state, peer, witnessed)?.is_some()
         {
-            match own.relation_to(witnessed) {
-                Relation::Current => {}
-                _ if state.has_rolled_forward => self.supersede(&mut state, witnessed, false)?,
-                Relation::Older if !state.has_linked => {
-                    self.roll_forward(&mut state, peer, witnessed)?
-                }
-                Relation::Older | Relation::Diverged => {
-                    return Err(conflict(self.node, peer, self.node));
-                }
-            }
+            drop(state);
+            // A write that came first may have changed the outcome.
+            self.writing(|state| match self.correction(state, peer, witnessed)? {
+                None => Ok(()),
+                Some(Correction::Supersede) => self.supersede(state, witnessed, false),
+                Some(Correction::RollForward) => self.roll_forward(state, peer, witnessed),
+            })?;
+            state = self.state();
         }
         if state.needs_restart {
             return Err(Obstacle::Wait(
@@ -251,19 +314,43 @@ impl ProgressRecord {
         Ok(())
     }
 
+    /// Compares this broker's folder with what a peer has seen of it.
+    fn correction(
+        &self,
+        state: &State,
+        peer: u32,
+        witnessed: &FolderHistory,
+    ) -> Result<Option<Correction>, Obstacle> {
+        let own = &state.stored.own;
+        let relation = match own.folder == witnessed.folder {
+            true => own.relation_to(witnessed),
+            false if !own.is_replaced_by(witnessed) => Relation::Current,
+            false if state.began_empty => return Ok(Some(Correction::Supersede)),
+            false => Relation::Older,
+        };
+        match relation {
+            Relation::Current => Ok(None),
+            _ if state.has_rolled_forward => Ok(Some(Correction::Supersede)),
+            Relation::Older if !state.has_linked => Ok(Some(Correction::RollForward)),
+            Relation::Older | Relation::Diverged => Err(conflict(self.node, peer, self.node)),
+        }
+    }
+
     /// Replaces this folder's history by one that continues what a peer has seen.
     fn supersede(
         &self,
-        state: &mut State,
+        state: &mut MutexGuard<'_, State>,
         witnessed: &FolderHistory,
         is_rolled_back: bool,
     ) -> Result<(), Obstacle> {
         let latest = std::cmp::max_by_key(witnessed, &state.stored.own, |it| it.last_tick());
         let own = latest.superseded(state.stored.own.folder, &*self.random);
-        self.changed.notify_one();
         let stored = self.store(state, |it| {
-            (it.own, it.is_rolled_back) = (own, it.is_rolled_back || is_rolled_back)
+            it.own = own;
+            it.is_rolled_back |= is_rolled_back;
+            it.is_withheld |= is_rolled_back;
         });
+        self.changed.notify_one();
         stored.map_err(|error| {
             Obstacle::Wait(format!("cannot write {PROGRESS_FILE}: {error}; check the disk"))
         })
@@ -272,7 +359,7 @@ impl ProgressRecord {
     /// Records that this folder was rolled back.
     fn roll_forward(
         &self,
-        state: &mut State,
+        state: &mut MutexGuard<'_, State>,
         peer: u32,
         witnessed: &FolderHistory,
     ) -> Result<(), Obstacle> {
@@ -289,16 +376,17 @@ impl ProgressRecord {
     /// Notes a new link to a broker. The first one after an isolation begins a run, before a replica can vote: this may be
     /// a copy, also one of a running machine.
     pub(crate) fn linked(&self, was_isolated: bool) {
-        let mut state = self.state();
-        if was_isolated || !state.has_linked {
-            let begun = self.store(&mut state, |it| it.own.begin_run(&*self.random));
-            state.needs_run = begun.is_err();
-            begun.unwrap_or_else(
-                |error| tracing::warn!(%error, "cannot record this broker's progress"),
-            );
-        }
-        self.store_runs(&mut state);
-        state.has_linked = true;
+        self.writing(|state| {
+            if was_isolated || !state.has_linked {
+                let begun = self.store(state, |it| it.own.begin_run(&*self.random));
+                state.needs_run = begun.is_err();
+                begun.unwrap_or_else(
+                    |error| tracing::warn!(%error, "cannot record this broker's progress"),
+                );
+            }
+            self.store_runs(state);
+            state.has_linked = true;
+        });
         self.changed.notify_one();
     }
 
@@ -311,33 +399,32 @@ impl ProgressRecord {
     pub fn witness(&self, peer: u32, history: &FolderHistory) {
         let mut state = self.state();
         state.learn(peer, history);
-        self.store_runs(&mut state);
+        if state.has_unstored_run {
+            drop(state);
+            self.writing(|state| self.store_runs(state));
+        }
     }
 
-    /// Stores the peers' progress, and a tick of this folder's if it has advanced. It blocks, but no other call waits for
-    /// it unless that writes too.
+    /// Stores the peers' progress, and a tick of this folder's if it has advanced.
     ///
     /// # Errors
     /// When the disk fails.
     pub fn flush(&self, has_advanced: bool) -> io::Result<()> {
-        let mut state = self.state();
-        let ticks = has_advanced && state.has_linked;
-        if !std::mem::take(&mut state.is_dirty) && !ticks {
+        if !has_advanced && !self.state().is_dirty {
             return Ok(());
         }
-        let (mut next, version) = (state.stored.clone(), state.version);
-        if ticks && state.needs_run {
-            next.own.begin_run(&*self.random);
-        } else if ticks {
-            next.own.tick();
-        }
-        let written = MutexGuard::unlocked(&mut state, || self.write(&next, version));
-        state.is_dirty |= written.is_err();
-        if written.is_ok() && state.version == version {
-            state.stored.own = next.own;
-            state.needs_run &= !ticks;
-        }
-        written
+        self.writing(|state| {
+            let (ticks, needs_run) = (has_advanced && state.has_linked, state.needs_run);
+            if ticks && needs_run {
+                self.store(state, |it| it.own.begin_run(&*self.random))?;
+                state.needs_run = false;
+            } else if ticks {
+                self.store(state, |it| it.own.tick())?;
+            } else if state.is_dirty {
+                self.store(state, |_| {})?;
+            }
+            Ok(())
+        })
     }
 
     /// Whether the replicas have to catch up before they vote.
@@ -358,7 +445,8 @@ impl ProgressRecord {
 
     /// Notes that no replica from before the rollback was found runs any more.
     pub fn restarted(&self) {
-        self.state().needs_restart = false;
+        let mut state = self.state();
+        (state.needs_restart, state.is_awaited) = (false, false);
     }
 
     /// Records that all replicas have caught up.
@@ -366,14 +454,23 @@ impl ProgressRecord {
     /// # Errors
     /// When the disk fails.
     pub fn caught_up(&self) -> io::Result<()> {
-        let mut state = self.state();
-        // From here on the machine may be frozen and replaced, or copied and put back, with this process in it.
-        (state.has_rolled_forward, state.began_empty) = (false, false);
-        if state.stored.is_rolled_back {
-            self.store(&mut state, |it| it.is_rolled_back = false)?;
-            tracing::info!("all replicas of the rolled-back data folder have caught up");
-        }
-        Ok(())
+        self.writing(|state| {
+            // The replicas that have caught up are from before a rollback was found.
+            if state.needs_restart {
+                return Ok(());
+            }
+            // From here on the machine may be frozen and replaced, or copied and put back, with this process in it.
+            (state.has_rolled_forward, state.began_empty) = (false, false);
+            let Stored { is_rolled_back, is_withheld, .. } = state.stored;
+            if is_rolled_back || is_withheld {
+                self.store(state, |it| (it.is_rolled_back, it.is_withheld) = (false, false))?;
+                self.changed.notify_one();
+            }
+            if is_rolled_back {
+                tracing::info!("all replicas of the rolled-back data folder have caught up");
+            }
+            Ok(())
+        })
     }
 }
 

@@ -1,8 +1,10 @@
 //! Three brokers, one of which is rolled back.
 
-use skep_env::{MemoryDisk, SeededRandom, read_file};
+use futures::FutureExt;
+use skep_env::{FaultyDisk, MemoryDisk, SeededRandom, read_file};
 
 use super::*;
+use crate::incarnation::Incarnation;
 
 struct Broker {
     disk: Arc<dyn Disk>,
@@ -42,7 +44,33 @@ impl Broker {
         self.record.check(peer.record.node, &peer.record.announced())
     }
 
+    /// Links, and lets the replicas of both vote.
     fn link(&self, peer: &Self) {
+        self.connect(peer);
+        self.vote();
+        peer.vote();
+        self.work_with(peer);
+    }
+
+    fn vote(&self) {
+        let mut replica = Box::pin(self.record.until_witnessed());
+        if (&mut replica).now_or_never().is_none() {
+            self.record.disclose(|| async {}).now_or_never().unwrap().unwrap();
+            replica.now_or_never().unwrap();
+        }
+    }
+
+    /// Restarts, and returns whether a handshake with the witness shows a rollback.
+    fn returns_outdated(&mut self, witness: &Self) -> bool {
+        self.restart(None);
+        let is_outdated = self.check(witness).is_err();
+        assert!(self.record.is_rolled_back() || !is_outdated);
+        self.record.restarted();
+        self.connect(witness);
+        is_outdated
+    }
+
+    fn connect(&self, peer: &Self) {
         assert_eq!((self.check(peer), peer.check(self)), (Ok(()), Ok(())));
         self.record.linked(false);
         peer.record.linked(false);
@@ -52,7 +80,7 @@ impl Broker {
     fn work_with(&self, peer: &Self) {
         for (one, other) in [(self, peer), (peer, self)] {
             one.record.flush(true).unwrap();
-            other.record.witness(one.record.node, &one.record.own());
+            one.record.own().inspect(|it| other.record.witness(one.record.node, it));
             other.record.flush(false).unwrap();
         }
     }
@@ -61,7 +89,13 @@ impl Broker {
 fn open(node: u32, disk: &Arc<dyn Disk>, start: u64) -> Arc<ProgressRecord> {
     let random = Arc::new(SeededRandom::new(100 * u64::from(node) + start));
     let local = LocalIncarnation::open(disk, Path::new(FOLDER), false, &*random).unwrap();
-    ProgressRecord::open(node, (disk, Path::new(FOLDER)), local, random).unwrap()
+    let record =
+        ProgressRecord::open(node, (disk, Path::new(FOLDER)), local.clone(), random).unwrap();
+    if local.id().is_none() {
+        record.store_empty().unwrap();
+        local.enter(&local.stored(), Incarnation::default()).unwrap();
+    }
+    record
 }
 
 /// All have run together. Then `a` and `b` went on without `c`, and `b` is put back to before that.
@@ -177,16 +211,16 @@ fn a_run_that_a_full_disk_prevents_begins_with_the_next_tick() {
     let disk = Arc::new(MemoryDisk::new());
     let broker = Broker::on(disk.clone(), 1, 0);
     Broker::new(0).link(&broker);
-    let before = broker.record.own().run();
+    let before = broker.record.own().unwrap().run();
     disk.set_capacity(Some(0));
     broker.record.linked(true);
-    assert_eq!(broker.record.own().run(), before);
+    assert_eq!(broker.record.own().unwrap().run(), before);
 
     disk.set_capacity(None);
     broker.record.flush(true).unwrap();
-    let begun = broker.record.own().run();
+    let begun = broker.record.own().unwrap().run();
     broker.record.flush(true).unwrap();
-    assert!(begun > before && broker.record.own().run() == begun);
+    assert!(begun > before && broker.record.own().unwrap().run() == begun);
 }
 
 #[test]
@@ -204,7 +238,7 @@ fn a_replaced_folder_that_has_gone_on_without_a_witness_is_a_conflict() {
 fn a_late_announcement_of_the_last_incarnation_is_no_rollback() {
     let [mut a, mut b] = [0, 1].map(Broker::new);
     a.link(&b);
-    let late = b.record.own();
+    let late = b.record.own().unwrap();
     for broker in [&mut a, &mut b] {
         let stored: Stored = serde_json::from_slice(&broker.copy()).unwrap();
         let of_another = Stored { incarnation: Some(7), ..stored };
@@ -214,4 +248,103 @@ fn a_late_announcement_of_the_last_incarnation_is_no_rollback() {
     b.record.linked(true);
     a.link(&b);
     assert!(!b.record.is_rolled_back());
+}
+
+#[test]
+fn empty_folders_that_never_vote_supersede_nothing() {
+    let [a, mut intact] = [0, 1].map(Broker::new);
+    a.link(&intact);
+    let mut earlier = Broker::on_empty_disk(1, 50);
+    for round in 0..3 {
+        earlier.restart(None);
+        a.connect(&earlier);
+        a.connect(&Broker::on_empty_disk(1, 60 + round));
+        assert!(!intact.returns_outdated(&a));
+    }
+    // Its first vote outdates the other folder.
+    earlier.restart(None);
+    a.link(&earlier);
+    assert!(intact.returns_outdated(&a));
+}
+
+#[test]
+fn an_outdated_folder_supersedes_the_current_one_only_when_it_votes() {
+    for is_copy in [false, true] {
+        let [a, mut outdated] = [0, 1].map(Broker::new);
+        a.link(&outdated);
+        let mut current = Broker::on_empty_disk(1, 50);
+        if is_copy {
+            let claim = outdated.record.local.stored().claim.clone();
+            let local = &current.record.local;
+            local.replace(&local.stored(), crate::StoredIncarnation::of(claim)).unwrap();
+            current.restart(Some(&outdated.copy()));
+        }
+        a.link(&current);
+        assert!(outdated.returns_outdated(&a));
+        for _ in 0..2 {
+            assert!(!current.returns_outdated(&a));
+            outdated.returns_outdated(&a);
+            assert!(outdated.record.is_rolled_back());
+        }
+        a.link(&outdated);
+        assert!(current.returns_outdated(&a));
+    }
+}
+
+#[test]
+fn the_first_vote_waits_for_the_disk_and_the_witnesses() {
+    let disk = Arc::new(MemoryDisk::new());
+    let broker = Broker::on(disk.clone(), 1, 0);
+    Broker::new(0).connect(&broker);
+    let mut replica = Box::pin(broker.record.until_witnessed());
+    assert!((&mut replica).now_or_never().is_none());
+
+    disk.set_capacity(Some(0));
+    assert!(broker.record.disclose(|| async {}).now_or_never().unwrap().is_err());
+    assert_eq!(broker.record.own(), None);
+
+    disk.set_capacity(None);
+    assert!(broker.record.disclose(std::future::pending::<()>).now_or_never().is_none());
+    assert!(broker.record.own().is_some() && (&mut replica).now_or_never().is_none());
+    assert!(broker.record.until_witnessed().now_or_never().is_none(), "nor may another replica");
+
+    broker.record.disclose(|| async {}).now_or_never().unwrap().unwrap();
+    assert!(replica.now_or_never().is_some());
+}
+
+#[test]
+fn a_folder_of_an_earlier_release_is_not_withheld() {
+    let [a, mut b] = [0, 1].map(Broker::new);
+    a.link(&b);
+    let earlier = String::from_utf8(b.copy()).unwrap().replace(r#","isWithheld":false"#, "");
+    assert!(!earlier.contains("isWithheld"));
+    b.restart(Some(earlier.as_bytes()));
+    assert!(b.record.own().is_some());
+}
+
+#[test]
+fn replicas_from_before_a_rollback_have_not_caught_up() {
+    let [a, b, _] = after_rollback();
+    assert!(b.check(&a).is_err());
+    b.record.caught_up().unwrap();
+    assert!(b.record.is_rolled_back());
+}
+
+#[test]
+fn a_handshake_during_a_write_neither_waits_nor_is_lost() {
+    let disk = FaultyDisk::new(Arc::new(MemoryDisk::new()));
+    let (faults, [b, c]) = (disk.faults(), [1, 2].map(Broker::new));
+    let mut a = Broker::on(Arc::new(disk), 0, 0);
+    a.link(&b);
+    b.link(&c);
+    let (record, before, theirs) = (a.record.clone(), a.record.own(), c.record.announced());
+    faults.before_sync(move || {
+        assert_eq!(record.own(), before, "the tick is not durable yet");
+        assert_eq!(record.check(2, &theirs), Ok(()));
+    });
+    a.record.flush(true).unwrap();
+    faults.clear();
+    a.record.flush(false).unwrap();
+    a.restart(None);
+    assert_eq!(a.record.announced().get(&2), c.record.own().as_ref());
 }

@@ -15,6 +15,7 @@ mod features;
 mod forced;
 mod history;
 mod jobs;
+mod late_volumes;
 #[path = "../support/noting.rs"]
 mod noting;
 mod orphans;

@@ -119,6 +119,7 @@ impl Core {
     /// Recovers the vote of a node that has lost data; returns when it can serve Raft requests.
     async fn recover(&self, first: &FirstMembers) -> Result<(), BootstrapError> {
         let recovered = self.recover_vote(&self.others(first)).await;
+        self.peers.supersede_earlier_disks().await;
         // Persisted before the vote: a node with a vote counts as initialised, and does not repeat
         // this after a restart.
         self.admission.allow_votes_for(recovered.helps).await?;
@@ -235,6 +236,7 @@ impl Core {
 
     /// Initialises a new group, unless another member does so first.
     async fn initialize(&self, first: &FirstMembers, others: &[u64]) -> Result<(), BootstrapError> {
+        self.peers.supersede_earlier_disks().await;
         self.admission.mark_founder().await?;
         let own = (std::cmp::Reverse(first.members.get(&self.node_id)), self.node_id);
         let before =

@@ -1,11 +1,10 @@
 //! Records and announces the progress of this broker's data folder, and acts on a rollback (ADR 69).
 
-use std::io;
 use std::sync::{Arc, Weak};
 
 use futures::future::join_all;
 use skep_broker_api::METADATA_PARTITION;
-use skep_cluster::{Cluster, ProgressRecord};
+use skep_cluster::{Cluster, FolderHistory, ProgressRecord};
 use skep_partition::ControlMessage;
 
 use crate::limits::PROGRESS_INTERVAL;
@@ -28,7 +27,8 @@ pub(super) async fn run(node: Weak<NodeState>, progress: Arc<ProgressRecord>) {
             node.replicas.lock().as_ref().map(|it| it.parts.data.journal.flushed_stats().bytes);
         let has_advanced =
             written.is_some_and(|bytes| std::mem::replace(&mut journal_bytes, bytes) != bytes);
-        let mut stored = flush(progress.clone(), has_advanced).await;
+        let announce = || announce(cluster.clone(), node.control.links.clone(), id, progress.own());
+        let mut stored = progress.disclose(announce).await.and(progress.flush(has_advanced));
         if stored.is_ok()
             && progress.is_catching_up()
             && node.has_caught_up(&cluster, id, &progress)
@@ -40,32 +40,16 @@ pub(super) async fn run(node: Weak<NodeState>, progress: Arc<ProgressRecord>) {
         }
         is_failing = stored.is_err();
         if has_advanced || is_urgent {
-            announce(
-                &cluster,
-                node.control.links.clone(),
-                NodeRequest::Progress { node: id, history: progress.own() },
-            );
+            cluster.spawn(announce());
         }
     }
 }
 
-/// A slow disk must not hold up the threads that send heartbeats. A simulation has only one thread.
-async fn flush(progress: Arc<ProgressRecord>, has_advanced: bool) -> io::Result<()> {
-    let flush = move || progress.flush(has_advanced);
-    if skep_env::simulation::is_active() {
-        flush()
-    } else {
-        tokio::task::spawn_blocking(flush).await?
-    }
-}
-
-/// Sends it to the connected brokers. One that misses it gets the next, and earlier releases refuse it.
-fn announce(cluster: &Arc<Cluster>, links: Arc<Links>, request: NodeRequest) {
-    let sender = cluster.clone();
-    cluster.spawn(async move {
-        let brokers = sender.links().into_iter().filter_map(|link| link.name().broker());
-        join_all(brokers.map(|it| links.request(&sender, it, &request))).await;
-    });
+/// Sends a history to the connected brokers. One that misses it gets the next, and earlier releases refuse it.
+async fn announce(cluster: Arc<Cluster>, links: Arc<Links>, node: u32, own: Option<FolderHistory>) {
+    let Some(request) = own.map(|history| NodeRequest::Progress { node, history }) else { return };
+    let brokers = cluster.links().into_iter().filter_map(|link| link.name().broker());
+    join_all(brokers.map(|it| links.request(&cluster, it, &request))).await;
 }
 
 impl NodeState {
