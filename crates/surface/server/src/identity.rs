@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use skep_broker_api::Protection;
 use skep_config::{CommonConfig, IdentityConfig, ServerConfig};
+use skep_env::blocking;
 use skep_gateway::identity::{ADMIN_USERNAME, IdentityOptions, Password};
 use skep_gateway::{Gateway, GatewayError};
 use skep_node::RunningNode;
@@ -165,20 +166,20 @@ impl Administrator {
                 Some(password) => password,
                 None => {
                     let password = Password::generate().map_err(message)?;
-                    write_private(&folder, &file, &password).map_err(failed)?;
+                    blocking(|| write_private(&folder, &file, &password)).map_err(failed)?;
                     password
                 }
             };
             gateway.create_administrator(&password, is_reset).await.map_err(message)?;
         }
         if is_reset {
-            fs::remove_file(&reset).map_err(failed)?;
+            blocking(|| fs::remove_file(&reset)).map_err(failed)?;
             tracing::warn!(user = ADMIN_USERNAME, "reset the administrator's password and role");
         }
         let Some(password) = read(&file) else { return Ok(None) };
         if !gateway.is_administrator_password(&password).await.map_err(message)? {
             // Another broker was first, or the password has been changed.
-            return fs::remove_file(&file).map(|()| None).map_err(failed);
+            return blocking(|| fs::remove_file(&file)).map(|()| None).map_err(failed);
         }
         let file = std::path::absolute(&file).unwrap_or(file);
         tracing::warn!(

@@ -11,7 +11,7 @@ use skep_broker_api::{
     ManageResult, Refusal, exporter_state_json, read_json,
 };
 use skep_data_folder::DataFolder;
-use skep_env::{replace_file, watch};
+use skep_env::{blocking, replace_file, watch};
 
 use crate::node::{NodeState, RunningNode};
 use crate::rpc::{NodeRequest, call_all};
@@ -92,7 +92,7 @@ impl NodeState {
             Refusal::unavailable(format!("cannot store the exporting state: {error}"))
         };
         let bytes = serde_json::to_vec(&desired).map_err(|error| failed(&error))?;
-        replace_file(&*data.disk, &data.folder, FILE_NAME, &bytes)
+        blocking(|| replace_file(&*data.disk, &data.folder, FILE_NAME, &bytes))
             .map_err(|error| failed(&error))?;
         self.exporting.send_modify(|here| here.standalone = desired.clone());
         Ok(desired)

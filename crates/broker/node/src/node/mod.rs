@@ -40,9 +40,9 @@ use skep_cluster::{
     Cluster, Features, LeaderWaitTimeout, LocalIncarnation, ProtectionRecord, replicas_of,
 };
 use skep_engine::Response;
-use skep_env::Clock;
 use skep_env::fault::FaultPoints;
 use skep_env::task::Dedicated;
+use skep_env::{BlockingMutex, Clock};
 use skep_partition::{
     ActivatedJobs, CommandResult, DivergenceTracker, Inbox, JobHub, JobStream, JobStreamSpec,
     JobStreamStatus, ReplicaRegistry, Transport,
@@ -89,7 +89,7 @@ struct NodeState {
     local: Arc<LocalIncarnation>,
     /// The searchable view.
     view: Option<View>,
-    replicas: Mutex<Option<Replicas>>,
+    replicas: BlockingMutex<Option<Replicas>>,
     /// The threads to join at shutdown. That of a replica has its partition id.
     threads: Mutex<Vec<(Option<PartitionId>, Dedicated)>>,
     control: ControlPlane,

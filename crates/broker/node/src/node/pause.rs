@@ -6,7 +6,7 @@ use std::io;
 
 use skep_broker_api::{BrokerError, Refusal};
 use skep_data_folder::DataFolder;
-use skep_env::{read_file, replace_file};
+use skep_env::{blocking, read_file, replace_file};
 
 use crate::node::NodeState;
 
@@ -73,7 +73,7 @@ impl NodeState {
         // The lock keeps concurrent requests in the same order on disk and in memory.
         let parts = self.parts()?;
         let data = &parts.data;
-        activity.store(data, is_paused).map_err(|error| {
+        blocking(|| activity.store(data, is_paused)).map_err(|error| {
             Refusal::unavailable(format!(
                 "{} was not {}: cannot {} {}: {error}; check the disk, and repeat the request",
                 activity.name(),

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use skep_broker_api::{Backend, BrokerHealth, BrokerReport, DiskSpace, RpcError, ViewState};
+use skep_env::blocking;
 use skep_view::Phase;
 
 use crate::node::{NodeState, RunningNode};
@@ -76,8 +77,8 @@ impl NodeState {
             let data = &replicas.as_ref()?.parts.data;
             (data.disk.clone(), data.folder.clone())
         };
-        let total = disk.total_bytes(&folder).ok()?;
-        Some(DiskSpace { free: disk.free_bytes(&folder).ok()?, total })
+        let (free, total) = blocking(|| (disk.free_bytes(&folder), disk.total_bytes(&folder)));
+        Some(DiskSpace { free: free.ok()?, total: total.ok()? })
     }
 
     /// The number of workers by job type and name. Each open stream counts as one; a worker that only polls counts

@@ -4,6 +4,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use skep_env::blocking;
 use skep_partition::limits::STATE_CHECK_DELAY;
 use skep_partition::{ControlMessage, ReplicaHandle};
 use skep_protocol::PartitionId;
@@ -49,7 +50,7 @@ impl NodeState {
         // Report it as unhealthy rather than dead: a restart by a liveness probe would only interrupt the repair.
         replica.status.set_resyncing(Some(diverged.to_owned()));
         self.stop_replica(replica, ControlMessage::Diverged(diverged.to_owned())).await;
-        match self.set_aside(partition, diverged) {
+        match blocking(|| self.set_aside(partition, diverged)) {
             Ok(kept) => {
                 self.divergences.resync_started(partition);
                 self.registry.remove(partition);

@@ -16,6 +16,7 @@ use skep_cluster::{
     KnownConfig, LocalIncarnation, ProgressRecord, ProtectionRecord, bind, replicas_of,
 };
 use skep_data_folder::{DataFolder, DataLocation};
+use skep_env::BlockingMutex;
 use skep_env::net::Listener;
 use skep_partition::{ControlMessage, DivergenceTracker, JobHub, ReplicaRegistry, Transport};
 use skep_protocol::PartitionId;
@@ -87,7 +88,7 @@ fn idle(
         protection,
         local,
         view: None,
-        replicas: Mutex::default(),
+        replicas: BlockingMutex::default(),
         threads: Mutex::default(),
         awaited: AtomicU64::new(1),
         backups: Mutex::default(),

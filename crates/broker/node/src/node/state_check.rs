@@ -8,6 +8,7 @@ use futures::future::join_all;
 use skep_broker_api::{RpcError, StateSummary};
 use skep_engine::Settings;
 use skep_engine::state::DIGEST_VERSION;
+use skep_env::blocking;
 use skep_env::task::MakeBody;
 use skep_partition::limits::STATE_CHECK_DELAY;
 use skep_partition::{
@@ -136,7 +137,7 @@ impl NodeState {
         // A replica that is still recovering is in no quorum, so its digest must not outvote another.
         let (raft, store) =
             replica.parts().filter(|(raft, _)| raft.may_vote()).ok_or_else(not_running)?;
-        let pinned = PinnedState::new(&store, &raft, entry)?;
+        let pinned = blocking(|| PinnedState::new(&store, &raft, entry))?;
         let committed = async {
             while raft.last_applied() < Some(entry) {
                 sleep(limits::STATE_CHECK_CATCH_UP_POLL).await;
@@ -153,7 +154,7 @@ impl NodeState {
         let turn = replica.summarizing.clone().lock_owned().await;
         let (raft, store) = replica.parts()?;
         let entry = raft.last_applied()?;
-        let pinned = PinnedState::new(&store, &raft, entry).ok()?;
+        let pinned = blocking(|| PinnedState::new(&store, &raft, entry)).ok()?;
         drop((raft, store));
         let scan = move |settings| (pinned.summary(settings, entry), turn).0;
         self.scan_in_background(&replica, scan).await.ok()?

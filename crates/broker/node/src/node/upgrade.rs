@@ -5,6 +5,7 @@ use std::sync::Weak;
 
 use skep_broker_api::{NodeName, PartitionHealth, PartitionRole, UpgradeStatus};
 use skep_cluster::{Cluster, ConnectedNode, ConnectionPurpose, Hello};
+use skep_env::blocking;
 use skep_protocol::FeatureLevel;
 
 use crate::limits::FEATURE_LEVEL_POLL_INTERVAL;
@@ -29,7 +30,7 @@ impl NodeState {
     /// On the coordinator or a standalone broker: raises the level as far as all nodes allow.
     pub(super) fn raise_level(&self) {
         while let Some(level) = self.next_level() {
-            if let Err(error) = self.features.decide(level) {
+            if let Err(error) = blocking(|| self.features.decide(level)) {
                 tracing::warn!(%error, %level, "cannot store the feature level");
                 return;
             }
@@ -84,7 +85,7 @@ pub(super) async fn run(inner: Weak<NodeState>) {
             node.raise_level();
         }
         let is_latest = node.features.current() == Some(FeatureLevel::LATEST);
-        if node.features.store().is_ok() && is_latest {
+        if blocking(|| node.features.store()).is_ok() && is_latest {
             return;
         }
         drop(node);

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use skep_broker_api::{ClusterConfig, METADATA_PARTITION};
 use skep_cluster::HostError;
+use skep_env::blocking;
 use skep_protocol::PartitionId;
 use skep_view::{View, ViewError};
 
@@ -59,17 +60,17 @@ impl NodeState {
         let keep = |config: &Arc<ClusterConfig>| {
             keep_given_up(view, config, partition, node, deletion.has_data)
         };
-        let kept = deletion.removed_by.as_ref().map_or(Ok(()), keep);
+        let kept = blocking(|| deletion.removed_by.as_ref().map_or(Ok(()), keep));
         if kept.is_ok() {
             deletion.removed_by = None;
         }
         if deletion.has_data {
-            replicas.parts.data.forget(partition).map_err(failed)?;
+            blocking(|| replicas.parts.data.forget(partition)).map_err(failed)?;
             deletion.has_data = false;
         }
         kept.map_err(failed)?;
         if let Some(view) = view.filter(|_| deletion.has_view) {
-            view.remove(|it| it == partition).map_err(failed)?;
+            blocking(|| view.remove(|it| it == partition)).map_err(failed)?;
         }
         deletions.remove(&partition);
         Ok(())
@@ -83,7 +84,8 @@ impl NodeState {
             result = result.and(self.finish_deletion(partition));
         }
         let replicas = self.replicas.lock();
-        let deleted = replicas.as_ref().map_or(Ok(()), |it| it.parts.data.delete_forgotten());
+        let deleted =
+            replicas.as_ref().map_or(Ok(()), |it| blocking(|| it.parts.data.delete_forgotten()));
         result.and(deleted.map_err(failed))
     }
 }

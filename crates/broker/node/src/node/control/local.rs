@@ -6,6 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use skep_broker_api::ClusterConfig;
 use skep_cluster::{HostError, LocalReplicas, ReplicaStart};
+use skep_env::blocking;
 use skep_partition::{ControlMessage, ReplicaHandle};
 use skep_protocol::PartitionId;
 
@@ -52,7 +53,9 @@ impl LocalReplicas for LocalHost<'_> {
         };
         let replica = self.inner.registry.add(partition);
         let node = replicas.parts.config.node_id;
-        match replicas.start(&replica, InitialMembership::of(self.config, partition, node, start)) {
+        match blocking(|| {
+            replicas.start(&replica, InitialMembership::of(self.config, partition, node, start))
+        }) {
             Ok(body) => {
                 self.inner.threads.lock().push((Some(partition), body));
                 Ok(())

@@ -31,8 +31,8 @@ use skep_cluster::{
     Cluster, Coordinator, GroupStatus, HostError, MetadataGroup, MetadataSettings, ProgressRecord,
     Reconfiguration, ReplicaState, reconcile_replicas, replica_start,
 };
-use skep_env::task;
 use skep_env::task::Dedicated;
+use skep_env::{blocking, task};
 use skep_partition::ReplicaRegistry;
 use skep_protocol::PartitionId;
 use skep_raft::{RaftReplication, Replication};
@@ -198,7 +198,7 @@ impl NodeState {
             && !is_running
         {
             self.finish_deletion(METADATA_PARTITION)?;
-            return self.start_metadata(config, member);
+            return blocking(|| self.start_metadata(config, member));
         }
         if member.is_none() && is_running {
             if let Some(cluster) = &self.cluster {

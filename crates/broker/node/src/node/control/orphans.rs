@@ -6,6 +6,7 @@ use std::sync::{Arc, Weak};
 
 use skep_broker_api::{ClusterConfig, METADATA_PARTITION, ManageRequest, ManageResult};
 use skep_cluster::HostError;
+use skep_env::blocking;
 use skep_protocol::PartitionId;
 use skep_view::View;
 
@@ -73,12 +74,16 @@ impl NodeState {
     async fn stored_replicas(&self) -> Result<Stopped, HostError> {
         let _exclusive = self.control.replica_changes.lock().await;
         let parts = self.parts().map_err(failed)?;
-        parts.data.resume_removals().map_err(failed)?;
-        let views = self.view.as_ref().map_or(Ok(Vec::new()), View::stored_partitions);
+        blocking(|| parts.data.resume_removals()).map_err(failed)?;
+        let views = blocking(|| self.view.as_ref().map_or(Ok(Vec::new()), View::stored_partitions));
         let mut stored: Stopped =
             views.map_err(failed)?.into_iter().map(|id| (id, false)).collect();
-        stored
-            .extend(parts.data.stored_replicas().map_err(failed)?.into_iter().map(|id| (id, true)));
+        stored.extend(
+            blocking(|| parts.data.stored_replicas())
+                .map_err(failed)?
+                .into_iter()
+                .map(|id| (id, true)),
+        );
         Ok(stored)
     }
 

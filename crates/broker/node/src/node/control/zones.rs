@@ -15,7 +15,7 @@ use skep_broker_api::{
     CLUSTER_FOLDER, ClusterConfig, METADATA_PARTITION, ManageRequest, TopologyChange, read_json,
 };
 use skep_cluster::{Cluster, ZoneSpread, Zones, plan};
-use skep_env::{Disk, replace_file};
+use skep_env::{Disk, blocking, replace_file};
 use skep_partition::metrics::metric_value;
 
 use crate::limits::ZONE_BOOTSTRAP_POLL;
@@ -158,7 +158,9 @@ impl Watcher {
             return;
         }
         let bytes = serde_json::to_vec(&next).map_err(std::io::Error::from);
-        match bytes.and_then(|bytes| replace_file(&*self.disk, &self.folder, FILE_NAME, &bytes)) {
+        match bytes.and_then(|bytes| {
+            blocking(|| replace_file(&*self.disk, &self.folder, FILE_NAME, &bytes))
+        }) {
             Ok(()) => self.stored = next,
             Err(error) => tracing::warn!(%error, "cannot store the zones of the brokers"),
         }

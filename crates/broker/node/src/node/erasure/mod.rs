@@ -15,7 +15,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use parking_lot::Mutex;
 use skep_documents::Documents;
-use skep_env::task;
+use skep_env::{blocking, task};
 use skep_protocol::PartitionId;
 use skep_view::{VIEW_FOLDER, View, database_name};
 use tokio::task::AbortHandle;
@@ -182,12 +182,12 @@ impl Pass {
         let replicas: Vec<_> = node.registry.all().iter().map(|it| it.id).collect();
         let parts = node.parts().map_err(stopping)?.clone();
         let (data, failed) = (&parts.data, |error| format!("cannot list the data folder: {error}"));
-        let mut copies = data.copies(&replicas).map_err(failed)?;
+        let mut copies = blocking(|| data.copies(&replicas)).map_err(failed)?;
         let views = data.folder.join(VIEW_FOLDER);
         let in_use = replicas.iter().filter(|_| has_view).map(|it| database_name(*it));
         let in_use: Vec<_> =
             in_use.flat_map(|name| ["", "-wal", "-shm"].map(|it| format!("{name}{it}"))).collect();
-        let names = match data.disk.list(&views) {
+        let names = match blocking(|| data.disk.list(&views)) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Vec::new(),
             names => names.map_err(failed)?,
         };

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use skep_env::blocking;
 use skep_partition::{ControlMessage, is_relevant};
 use skep_protocol::PartitionId;
 use skep_storage::{ErasureProgress, ErasureStep};
@@ -77,9 +78,9 @@ impl Pass {
             let (registry, view) = self.node().map(|it| (it.registry.clone(), it.view.clone()))?;
             ends.retain(|id, end| {
                 let Some(replica) = registry.get(*id) else { return false };
-                let is_done = replica
-                    .raft()
-                    .is_some_and(|it| matches!(it.has_batch_before(*end, is_relevant), Ok(false)));
+                let is_done = replica.raft().is_some_and(|it| {
+                    matches!(blocking(|| it.has_batch_before(*end, is_relevant)), Ok(false))
+                });
                 if !is_done {
                     view.iter().for_each(|it| it.request_flush(*id));
                     replica.inbox.control(ControlMessage::Compact(*end));

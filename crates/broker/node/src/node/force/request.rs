@@ -13,6 +13,7 @@ use skep_cluster::{
     ChangePlan, Claim, ClaimStatus, Cluster, FolderId, Incarnation, PossibleLoss,
     StoredIncarnation, forced_config,
 };
+use skep_env::blocking;
 use skep_protocol::{Feature, FeatureLevel};
 use skep_raft::LogTail;
 
@@ -154,7 +155,7 @@ impl NodeState {
         let failed = |error: std::io::Error| {
             Refusal::unavailable(format!("nothing was changed: {error}; check this broker's disk"))
         };
-        self.features.decide(FeatureLevel::V3).map_err(failed)?;
+        blocking(|| self.features.decide(FeatureLevel::V3)).map_err(failed)?;
         let (now_ms, random) = (self.clock.clock().now_ms(), &*cluster.parts.random);
         let own = before.claim.incarnation().ok_or_else(changed)?;
         if self.layout.node_id.is_some_and(|node| before.awaits_plan(node)) {
@@ -220,9 +221,9 @@ impl NodeState {
                     member.id
                 )));
             };
-            let log = ReplicaLog::read(&stream, &store, self.progress()).map_err(|error| {
-                RpcError::refused(format!("partition {}: {error}; try again", member.id))
-            })?;
+            let log = blocking(|| ReplicaLog::read(&stream, &store, self.progress())).map_err(
+                |error| RpcError::refused(format!("partition {}: {error}; try again", member.id)),
+            )?;
             logs.insert(member.id, ReplicaLog { lacks: self.not_yet_copied(&member), ..log });
         }
         // The metadata group is bootstrapped again, so only its quorum matters.

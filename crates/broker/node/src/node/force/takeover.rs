@@ -9,6 +9,7 @@ use std::sync::Arc;
 use skep_broker_api::{ClusterConfig, METADATA_PARTITION, NodeName, RpcError};
 use skep_cluster::{Cluster, HostError, Incarnation, StoredIncarnation, TakeoverPlan};
 use skep_data_folder::DataFolder;
+use skep_env::blocking;
 use skep_partition::ControlMessage;
 use skep_raft::flush;
 
@@ -72,7 +73,7 @@ impl NodeState {
         &self,
         with: impl FnOnce(&DataFolder) -> io::Result<T>,
     ) -> Result<T, HostError> {
-        with(&self.parts().map_err(failed)?.data).map_err(failed)
+        blocking(|| with(&self.parts().map_err(failed)?.data).map_err(failed))
     }
 
     async fn read_stopped_logs(
@@ -85,13 +86,16 @@ impl NodeState {
             self.finish_deletion(partition)?;
             let (stream, store) = {
                 let parts = self.parts().map_err(failed)?;
-                (parts.data.stream(partition), parts.data.store(partition).map_err(failed)?)
+                (
+                    parts.data.stream(partition),
+                    blocking(|| parts.data.store(partition)).map_err(failed)?,
+                )
             };
-            store.recover().map_err(failed)?;
+            blocking(|| store.recover()).map_err(failed)?;
             flush(&stream).await.map_err(failed)?;
             logs.insert(
                 partition,
-                ReplicaLog::read(&stream, &store, self.progress()).map_err(failed)?,
+                blocking(|| ReplicaLog::read(&stream, &store, self.progress())).map_err(failed)?,
             );
         }
         Ok(logs)

@@ -28,7 +28,7 @@ use skep_broker_api::{
 };
 use skep_cluster::{KnownConfig, assert_step};
 use skep_data_folder::{DataFolder, RECOVERY_FILE, begin_switch};
-use skep_env::{Disk, replace_file, task, watch};
+use skep_env::{Disk, blocking, replace_file, task, watch};
 use tokio::task::AbortHandle;
 
 use crate::config::store_of;
@@ -189,7 +189,7 @@ impl NodeState {
         };
         let checked = self.invariants.check(|| assert_step(&before, &next));
         checked.map_err(|violation| Refusal::unavailable(violation.to_string()))?;
-        StoredRecovery::write(&next, &*data.disk, &data.folder).map_err(|error| {
+        blocking(|| StoredRecovery::write(&next, &*data.disk, &data.folder)).map_err(|error| {
             let path = data.folder.join(RECOVERY_FILE);
             Refusal::unavailable(format!(
                 "cannot write {}: {error}; check the disk",
@@ -242,7 +242,7 @@ impl NodeState {
     fn begin_switch(&self, restore: &Restore) {
         let replicas = self.replicas.lock();
         let Some(data) = replicas.as_ref().map(|replicas| &replicas.parts.data) else { return };
-        match begin_switch(&*data.disk, &data.folder) {
+        match blocking(|| begin_switch(&*data.disk, &data.folder)) {
             Ok(()) => {
                 let change = restore.change.id;
                 tracing::warn!(change, "the restore is committed; switching to the restored data");
