@@ -50,7 +50,11 @@ fn answer(head: &str) -> String {
     let model = match skep_dmn::parse(&xml, &Options::default()) {
         Ok(model) => model,
         Err(violations) => {
-            let text = violations.to_string();
+            let mut text = violations.to_string();
+            // The detail depends on the version of roxmltree.
+            if let Some(at) = text.find("not well-formed XML") {
+                text.replace_range(at.., "not well-formed XML");
+            }
             return text.lines().map(|line| format!("   {line}\n")).collect();
         }
     };
