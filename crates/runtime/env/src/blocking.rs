@@ -1,5 +1,7 @@
 //! Keeps disk calls off the network threads: the workers of a multi-threaded runtime, which send the heartbeats.
 
+use std::backtrace::Backtrace;
+use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
@@ -22,13 +24,17 @@ pub fn blocking<T>(work: impl FnOnce() -> T) -> T {
     if network_runtime().is_some() { tokio::task::block_in_place(work) } else { work() }
 }
 
-/// With debug assertions, panics on a network thread.
-#[track_caller]
+/// With debug assertions, ends the process on a network thread. No test would notice the panic of a background task.
 pub(crate) fn assert_may_block(operation: &str) {
-    assert!(
-        !(cfg!(debug_assertions) && is_network_thread()),
-        "a network thread has called the disk ({operation}); wrap the call in skep_env::blocking"
-    );
+    if cfg!(debug_assertions) && is_network_thread() {
+        // Not `eprintln`, which a test captures.
+        let _ = writeln!(
+            std::io::stderr(),
+            "a network thread has called the disk ({operation}); wrap the call in skep_env::blocking\n{}",
+            Backtrace::force_capture()
+        );
+        std::process::exit(101);
+    }
 }
 
 /// Workers and blocking threads come from one pool, and change roles. Tokio's only stable test is that `block_on` panics
@@ -62,7 +68,7 @@ mod tests {
     use tokio::task::{spawn, spawn_blocking};
 
     use super::*;
-    use crate::{OsDisk, OsTasks, Tasks, replace_file};
+    use crate::{Disk, OsDisk, OsTasks, Tasks, replace_file};
 
     fn write() {
         replace_file(&OsDisk, tempfile::tempdir().unwrap().path(), "name", b"content").unwrap();
@@ -70,15 +76,23 @@ mod tests {
 
     #[cfg(debug_assertions)]
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-    async fn a_disk_call_on_a_network_thread_panics() {
-        for has_blocked in [false, true] {
-            let task = spawn(async move {
-                has_blocked.then(|| blocking(write));
-                write();
+    async fn a_disk_call_on_a_network_thread_ends_the_process() {
+        const IS_CHILD: &str = "SKEP_TEST_CALLS_DISK";
+        if std::env::var_os(IS_CHILD).is_some() {
+            let task = spawn(async {
+                blocking(write);
+                OsDisk.sync_dir(".".as_ref())
             });
-            let panic = task.await.unwrap_err().into_panic();
-            assert!(panic.downcast_ref::<String>().unwrap().contains("skep_env::blocking"));
+            return drop(task.await);
         }
+        // `cargo xtask aarch64-test` names its emulator.
+        let script = r#"exec $SKEP_EMULATOR "$0" a_disk_call_on_a_network_thread"#;
+        let mut child = std::process::Command::new("sh");
+        child.args(["-c", script]).arg(std::env::current_exe().unwrap());
+        let output = child.env(IS_CHILD, "1").output().unwrap();
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(error.contains("a network thread has called the disk (sync_dir)"), "{error}");
+        assert_eq!(output.status.code(), Some(101));
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]

@@ -7,7 +7,7 @@
 //! - [`task`]: a dedicated body is a thread in production. In a simulation it is a task of its
 //!   node, and dropping the node's tasks simulates its crash.
 //! - [`blocking()`]: a task on a network thread calls the disk only inside it. With debug assertions,
-//!   [`OsDisk`] panics otherwise.
+//!   [`OsDisk`] ends the process otherwise.
 //! - [`fault`]: fault points that operators arm in the release binary, on a node started with
 //!   `--chaos`. On any other node they cost one branch per frame or crash point.
 //! - [`simulation`]: the simulator's hooks. [`knob!`] reads a limit that the simulator randomises,
