@@ -35,12 +35,11 @@ async fn restart_swapping(cluster: &mut TestCluster, ids: &[u32]) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn intact_volumes_serve_again_after_any_brokers_started_without_them() {
+/// In each round, these brokers start once on their mount points, which are empty at first.
+async fn survives(rounds: &[&[u32]]) {
     let mut cluster = TestCluster::start_with(3).await;
     cluster.deploy().await;
-    // The mount points are empty at first. A single broker catches up on it, and leaves outdated data for the next time.
-    for ids in [&[1, 2][..], &[1, 2], &[1], &[2], &[1, 2], &[0, 1], &[0, 1, 2]] {
+    for ids in rounds {
         let instances = create_many(&cluster.brokers[&0], 3).await;
         restart_swapping(&mut cluster, ids).await;
         if ids.len() == 1 {
@@ -54,4 +53,20 @@ async fn intact_volumes_serve_again_after_any_brokers_started_without_them() {
         assert_eq!(open_instances(&cluster.brokers[&0]).await, instances, "after {ids:?}");
     }
     cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn intact_volumes_serve_again_after_two_brokers_started_empty() {
+    survives(&[&[1, 2]]).await;
+}
+
+/// A single broker catches up on its mount point, and leaves outdated data there for the next time.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn intact_volumes_serve_again_after_any_brokers_started_without_them() {
+    survives(&[&[1, 2], &[1, 2], &[1], &[2], &[1, 2], &[0, 1], &[0, 1, 2]]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn intact_volumes_serve_again_after_all_brokers_started_empty() {
+    survives(&[&[0, 1, 2]]).await;
 }

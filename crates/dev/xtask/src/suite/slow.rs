@@ -13,6 +13,7 @@ const SLOW: &[(&str, &str)] = &[
     ("cli", "testbench::a_cluster_that_is_there"),
     ("cli", "testbench::an_experiment_with_a_step_that_times_out"),
     // Brokers in one process. New disks, an exchanged broker and added partitions remain.
+    ("cluster", "late_volumes::intact_volumes_serve_again_after_any"),
     ("cluster", "readiness::every_broker_reports_history"),
     ("cluster", "readiness::the_only_copy_leaves"),
     ("cluster", "readiness::two_replicas_keep"),
