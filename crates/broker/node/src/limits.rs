@@ -100,6 +100,13 @@ pub(crate) const BROKEN_LINK_DELAY: std::time::Duration = std::time::Duration::f
 /// How long a search retries to get a confirmed commit position before its result is marked as stale: an election.
 pub(crate) const READ_INDEX_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
 
+/// An erasure waits for an absent broker for the time that it is allowed in all, divided by this.
+pub(crate) const ERASURE_ABSENCE_DIVISOR: u32 = 8;
+
+/// The longest such wait: a reboot. After a restart it adds to the age of the data that the first pass erases.
+pub(crate) const ERASURE_ABSENCE_WAIT_MAX: std::time::Duration =
+    std::time::Duration::from_secs(15 * 60);
+
 /// Polls of an erasure in the time that it is allowed in all.
 pub(crate) const ERASURE_POLLS: u32 = 40;
 

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use skep_system_tests::http::Http;
+use skep_system_tests::poll;
 
 use super::brokers::{self, Brokers, VICTIM};
 use super::load::{Load, Run};
@@ -24,6 +25,7 @@ const HISTORY_SHARE_MAX: f64 = 0.01;
 /// An erasure deadline that makes the brokers compact their logs several times during an absence.
 const ERASE_WITHIN: [&str; 2] = ["--erase-within", "60s"];
 
+const ERASURE_TIMEOUT: Duration = Duration::from_secs(600);
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Measures an absence of this many seconds with the log retained, and one with the log compacted.
@@ -39,6 +41,14 @@ pub(super) fn run(
     let filling =
         Run { in_flight: FILLING_IN_FLIGHT, instances: Some(instances), ..Run::default() };
     load.run(brokers.first(), &filling)?;
+    // The first erasure pass compacts the log.
+    for ports in brokers.ports() {
+        let has_erased = || {
+            Ok((metric(ports.management, "skep_erasure_timestamp_seconds")? > 0.0).then_some(()))
+        };
+        poll::until(ERASURE_TIMEOUT, Duration::from_secs(1), has_erased)?
+            .ok_or("a broker has completed no erasure pass")?;
+    }
     let mut table =
         "| log | history | missed | received | limit | until ready |\n|---|---|---|---|---|---|\n"
             .to_owned();

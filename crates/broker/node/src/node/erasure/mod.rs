@@ -21,7 +21,10 @@ use skep_view::{VIEW_FOLDER, View, database_name};
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::limits::{ERASURE_POLL_MAX, ERASURE_POLLS, ERASURE_WAIT_POLLS};
+use crate::limits::{
+    ERASURE_ABSENCE_DIVISOR, ERASURE_ABSENCE_WAIT_MAX, ERASURE_POLL_MAX, ERASURE_POLLS,
+    ERASURE_WAIT_POLLS,
+};
 use crate::node::{NodeState, RunningNode};
 
 /// How far a broker has erased deleted data.
@@ -62,8 +65,11 @@ impl RunningNode {
 pub(super) fn start(node: &Arc<NodeState>, (within, documents): (Duration, Option<Documents>)) {
     node.erasure.status.lock().1 = Some(Instant::now() + within);
     let poll = (within / ERASURE_POLLS).min(ERASURE_POLL_MAX);
-    let passes =
-        run(Pass { node: Arc::downgrade(node), documents, poll, obstacles: Vec::new() }, within);
+    let absence_wait = (within / ERASURE_ABSENCE_DIVISOR).min(ERASURE_ABSENCE_WAIT_MAX);
+    let passes = run(
+        Pass { node: Arc::downgrade(node), documents, poll, absence_wait, obstacles: Vec::new() },
+        within,
+    );
     *node.erasure.task.lock() = Some(task::spawn(passes).abort_handle());
 }
 
@@ -114,6 +120,8 @@ struct Pass {
     node: Weak<NodeState>,
     documents: Option<Documents>,
     poll: Duration,
+    /// How long the compaction of the log waits for a broker that is away.
+    absence_wait: Duration,
     obstacles: Vec<Obstacle>,
 }
 

@@ -8,10 +8,12 @@ use skep_partition::{ControlMessage, is_relevant};
 use skep_protocol::PartitionId;
 use skep_storage::{ErasureProgress, ErasureStep};
 use tokio::sync::oneshot;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::{Obstacle, Pass, stopping};
 use crate::limits::ERASURE_WAIT_POLLS;
+use crate::node::NodeState;
+use crate::remote_views::remote_replicas;
 
 /// Positions or log indexes, by partition.
 type Marks = BTreeMap<PartitionId, u64>;
@@ -21,6 +23,7 @@ impl Pass {
         &mut self,
         positions: &[(PartitionId, u64)],
     ) -> Result<(), Obstacle> {
+        self.await_absent_brokers().await?;
         let ends = self.checkpoint(positions.iter().copied().collect()).await?;
         for id in ends.keys() {
             let erased = self.erase_state(*id).await;
@@ -43,6 +46,23 @@ impl Pass {
             }
         }
         Err("the journal has old segments that a partition still needs".to_owned())
+    }
+
+    /// Gives a rebooting broker time to catch up from the log. A snapshot would cost as much as the whole state.
+    async fn await_absent_brokers(&self) -> Result<(), Obstacle> {
+        let is_any_absent = |node: &NodeState| {
+            let Some(cluster) = &node.cluster else { return false };
+            let replicas = node.registry.all();
+            replicas
+                .iter()
+                .flat_map(|it| remote_replicas(cluster, it.id))
+                .any(|it| !cluster.is_linked(it))
+        };
+        let began = Instant::now();
+        while began.elapsed() < self.absence_wait && is_any_absent(&*self.node()?) {
+            sleep(self.poll).await;
+        }
+        Ok(())
     }
 
     /// Waits for checkpoints that include these positions. Returns the indexes after them.
