@@ -1,7 +1,7 @@
 //! The searchable history: a materialised view of the committed log, in SQLite.
 //!
 //! The [`View`] reads the committed log of each replica on this node, folds its records into rows
-//! and keeps them in one SQLite database per partition (ADR 20). A search names an [`Entity`].
+//! and keeps them in one SQLite database per partition (ADR 78). A search names an [`Entity`].
 //!
 //! A module uses only the layers above it in this table, which `cargo xtask tidy` enforces:
 //!
@@ -23,7 +23,7 @@
 //! | `recovery` | gaps, damage and restores: snapshot transfer, anti-entropy, seeding, salvage |
 //! | `indexer` | reads the log, and schedules writes, maintenance and recovery |
 //!
-//! History is primary data, not a cache, because the log is compacted (ADR 23). `files` and `recovery`
+//! History is primary data, not a cache, because the log is compacted. `files`, `delta` and `recovery`
 //! protect it. `docs/operating/history.md` has the operator's side; the ADRs are in `docs/adr/`.
 //!
 //! This crate never blocks the engine, although its backlog causes backpressure. It never puts a user's text into SQL other than as a bound

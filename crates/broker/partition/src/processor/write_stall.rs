@@ -1,4 +1,4 @@
-//! Write stalls: new work waits while the view's backlog is at its limit (`docs/adr/0077-write-stalls.md`).
+//! Write stalls: new work waits while the view's backlog is at its limit (`docs/adr/0078-the-history.md`).
 //!
 //! Clients retry a rejection, and their retries take the CPU time that the view needs. So only a long stall rejects.
 

@@ -1,4 +1,4 @@
-//! Process analytics: counts and durations of one process definition over a time range, served from rollups (ADR 30).
+//! Process analytics: counts and durations of one process definition over a time range, served from rollups (ADR 78).
 //!
 //! The invariant: the rollups equal an aggregation of the rows that the view has. Whatever inserts, changes or deletes a row
 //! changes its rollups in the same transaction. This file has the query and its result, which travel between nodes.

@@ -1,4 +1,4 @@
-//! Packed rows: many variables, ended elements or ended jobs in one row of SQLite (ADR 74).
+//! Packed rows: many variables, ended elements or ended jobs in one row of SQLite (ADR 78).
 //!
 //! A row is either *plain*, in its ordinary table, or packed in a [`block`], never both. Blocks hold disjoint key
 //! ranges and are only appended. A packed row that changes becomes plain. Queries read both kinds through the views of

@@ -1,4 +1,4 @@
-//! Recovery of a database that a read has found damaged, or could not read (ADR 23).
+//! Recovery of a database that a read has found damaged, or could not read (ADR 78).
 //!
 //! The file may be the only copy of the history, so it stays in place until something at least as good can replace it.
 //! The steps, of which the first that succeeds ends the recovery:

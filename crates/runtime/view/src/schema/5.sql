@@ -1,4 +1,4 @@
--- Analytics (ADR 30): rollups of the rows of `process_instance`, `element_instance` and `incident`.
+-- Analytics (ADR 78): rollups of the rows of `process_instance`, `element_instance` and `incident`.
 
 -- One time bucket of one element; an empty element id stands for the process. `width` and `start` are milliseconds. The time
 -- leads the key, so that a batch writes to the same few pages whatever definitions it has. `durations` is a histogram.

@@ -1,4 +1,4 @@
--- Packed rows (ADR 74). These tables stay empty until the database has version 6.
+-- Packed rows (ADR 78). These tables stay empty until the database has version 6.
 
 -- Rows in key order, in the encoding of `packed/block.rs`. `id` is the highest key that the block was written with.
 CREATE TABLE variable_block (id INTEGER PRIMARY KEY, data BLOB NOT NULL);

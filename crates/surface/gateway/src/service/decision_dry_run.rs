@@ -1,4 +1,4 @@
-//! Evaluates a DMN file from a request on the gateway. No partition takes part, so nothing is read or stored (ADR 47).
+//! Evaluates a DMN file from a request on the gateway. No partition takes part, so nothing is read or stored (ADR 78).
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;

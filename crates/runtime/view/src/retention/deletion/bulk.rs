@@ -1,4 +1,4 @@
-//! Deletes many instances by key range, with the same result as the row-by-row statements of [`super`] (ADR 51).
+//! Deletes many instances by key range, with the same result as the row-by-row statements of [`super`] (ADR 78).
 //!
 //! Most of the cost of a deleted row is in its triggers, which update the counts and make SQLite collect all rows first. Here
 //! the triggers are off, and the counts are updated once for all rows.

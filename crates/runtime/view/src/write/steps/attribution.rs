@@ -1,4 +1,4 @@
-//! Infers the element that set a variable, which the variable's record does not name (ADR 47).
+//! Infers the element that set a variable, which the variable's record does not name (ADR 78).
 //!
 //! The engine runs one transition of one element at a time, so a variable belongs to the transition whose records surround
 //! it. Output collections are the exception: the engine may write them later, between the records of other elements.

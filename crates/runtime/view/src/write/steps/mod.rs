@@ -1,4 +1,4 @@
-//! Variable history: the steps of process instances in log order, each with the command that caused it (ADR 47).
+//! Variable history: the steps of process instances in log order, each with the command that caused it (ADR 78).
 //!
 //! `definitions` selects the processes, `recorder` turns their records into the steps of a batch, `attribution` names the
 //! element that set a variable, and `store` writes the steps.
