@@ -307,6 +307,10 @@ pub(crate) const DISTRIBUTED_ANSWER_WAIT_MS: i64 = 1_000;
 /// missing, and can report them.
 pub(crate) const PURGE_ANSWER_WAIT_MS: i64 = 1_000;
 
+/// Retention rules that a partition keeps. A view applies the oldest unless it lags by this many changes of the periods,
+/// each of which takes a restart of all brokers.
+pub(crate) const RETENTION_RULES_MAX: usize = 8;
+
 /// First pause before an unacknowledged distribution is sent again, in milliseconds: several times a
 /// usual round trip.
 pub const DISTRIBUTION_PAUSE_MS: i64 = 100;

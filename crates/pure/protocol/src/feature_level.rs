@@ -30,8 +30,10 @@ impl FeatureLevel {
     /// repeat, two BPMN constructs, imports that wait for their resumption, job limits by priority and expression, and log
     /// entries that refer to repeated values.
     pub const V4: Self = Self(4);
+    /// Retention that is replicated in the log.
+    pub const V5: Self = Self(5);
     /// The highest level that this release supports.
-    pub const LATEST: Self = Self::V4;
+    pub const LATEST: Self = Self::V5;
 
     /// The level with this number, which may be that of a newer release; `None` for 0.
     #[must_use]
@@ -150,6 +152,9 @@ impl Feature {
     /// A leader at level 3 would skip the check.
     pub const EXPECTED_VARIABLES: Self = Self::v4("expectedVariables");
 
+    /// RETENTION records. Below it, each view expires its history by its own settings and clock.
+    pub const RETENTION: Self = Self { name: "replicated retention", level: FeatureLevel::V5 };
+
     /// A feature of level 2.
     #[must_use]
     pub const fn v2(name: &'static str) -> Self {
@@ -237,6 +242,7 @@ impl Payload {
             | Self::MultiInstance(crate::MultiInstanceIntent::Imported, _) => Some(Feature::IMPORT),
             Self::Deployment(_, it) if it.import.is_some() => Some(Feature::IMPORT),
             Self::Purge(..) => Some(Feature::PURGE),
+            Self::Retention(..) => Some(Feature::RETENTION),
             Self::ResourceDeletion(_, it) if it.delete_history => {
                 Some(Feature::DEFINITION_HISTORY_DELETION)
             }

@@ -177,6 +177,7 @@ impl Payload {
             Self::ProcessInstanceBatch(_, value) => {
                 value.steps.iter().map(|step| step.len() + 4).sum()
             }
+            Self::Retention(_, value) => prost::Message::encoded_len(value),
             Self::Decision(..)
             | Self::Timer(..)
             | Self::Escalation(..)

@@ -148,8 +148,8 @@ impl Filter {
             let by_default = !NOT_BY_DEFAULT.contains(&value_type)
                 && (!optimize || OF_OPTIMIZE.contains(&value_type));
             let wanted = arguments.switch(&name(value_type.name()), by_default)?;
-            // How far readers are is news to nobody, and exporting it would never end.
-            if wanted && value_type != ValueType::Reader {
+            // How far readers are is news to nobody, and exporting it would never end. Retention concerns only the views.
+            if wanted && !matches!(value_type, ValueType::Reader | ValueType::Retention) {
                 types.insert(value_type);
             }
         }

@@ -15,7 +15,9 @@ use crate::format::request::BackupRequest;
 use crate::owner::Owner;
 
 /// The newest format that this release writes and reads.
-pub(crate) const FORMAT_VERSION: u32 = FORMAT_OF_LEVEL_4;
+pub(crate) const FORMAT_VERSION: u32 = FORMAT_OF_LEVEL_5;
+
+const FORMAT_OF_LEVEL_5: u32 = 6;
 
 const FORMAT_OF_LEVEL_4: u32 = 5;
 
@@ -24,9 +26,12 @@ pub(crate) const FORMAT_OF_LEVEL_3: u32 = 4;
 const FORMAT_OF_LEVEL_2: u32 = 3;
 
 /// The lowest format that describes a backup, so that exactly the releases that can read its data restore it: 2 adds
-/// history, 3 the data of feature level 2, 4 lineages and increments, and 5 the data of feature level 4.
+/// history, 3 the data of feature level 2, 4 lineages and increments, 5 the data of feature level 4, and 6 that of
+/// level 5.
 pub(crate) fn format_of(parts: &[Part], level: FeatureLevel) -> u32 {
-    if level >= FeatureLevel::V4 {
+    if level >= FeatureLevel::V5 {
+        FORMAT_OF_LEVEL_5
+    } else if level >= FeatureLevel::V4 {
         FORMAT_OF_LEVEL_4
     } else if level >= FeatureLevel::V3 {
         FORMAT_OF_LEVEL_3
@@ -126,7 +131,11 @@ impl Manifest {
     /// The feature level of a restored data folder. Releases below level 3 would reuse keys, and accept the nodes of
     /// the previous incarnation.
     pub(crate) fn restored_level(&self) -> FeatureLevel {
-        if self.format_version >= FORMAT_OF_LEVEL_4 { FeatureLevel::V4 } else { FeatureLevel::V3 }
+        match self.format_version {
+            FORMAT_OF_LEVEL_5.. => FeatureLevel::V5,
+            FORMAT_OF_LEVEL_4 => FeatureLevel::V4,
+            _ => FeatureLevel::V3,
+        }
     }
 
     /// The backup whose directory has the files.
@@ -382,9 +391,9 @@ pub(crate) mod tests {
         assert!(
             Manifest::decode(7, changed.as_bytes()).unwrap_err().to_string().contains("checksum")
         );
-        let newer = text.replace("\"formatVersion\": 1", "\"formatVersion\": 6");
+        let newer = text.replace("\"formatVersion\": 1", "\"formatVersion\": 7");
         assert!(
-            Manifest::decode(7, newer.as_bytes()).unwrap_err().to_string().contains("has format 6")
+            Manifest::decode(7, newer.as_bytes()).unwrap_err().to_string().contains("has format 7")
         );
         for length in 0..text.len() {
             assert!(Manifest::decode(7, &text.as_bytes()[..length]).is_err(), "{length}");
@@ -402,8 +411,8 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_restore_keeps_feature_level_4() {
-        for level in [FeatureLevel::V3, FeatureLevel::V4] {
+    fn a_restore_keeps_the_feature_level() {
+        for level in [FeatureLevel::V3, FeatureLevel::V4, FeatureLevel::V5] {
             let format_version = format_of(&[], level);
             assert_eq!(Manifest { format_version, ..manifest(7) }.restored_level(), level);
         }

@@ -67,12 +67,12 @@ async fn the_level_rises_with_the_last_broker_and_never_falls() {
     until_status(&cluster.gateway, |it| it.waiting_for.iter().any(is_down)).await;
     cluster.start_broker(2).await;
     for node in cluster.brokers.values().chain([&cluster.gateway]) {
-        until_status(node, |it| it.feature_level == 4).await;
+        until_status(node, |it| it.feature_level == 5).await;
     }
-    assert_eq!(folder_version(&cluster, 2), "skep data folder, format 2, feature level 4\n");
+    assert_eq!(folder_version(&cluster, 2), "skep data folder, format 2, feature level 5\n");
 
     restart(&mut cluster, 2, FeatureLevel::V1).await;
-    assert_eq!(cluster.brokers[&2].upgrade_status().feature_level, 4);
+    assert_eq!(cluster.brokers[&2].upgrade_status().feature_level, 5);
     cluster.stop().await;
 }
 

@@ -31,6 +31,7 @@ impl AdmissionLevel {
             | Payload::HistoryDeletion(..)
             | Payload::DefinitionDrain(..) | Payload::DefinitionHold(..)
             | Payload::Purge(..)
+            | Payload::Retention(..)
             // Access must be revocable at any time.
             | skep_protocol::identity_payload!()
             | Payload::IdentitySetup(..)

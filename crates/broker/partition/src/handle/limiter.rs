@@ -181,6 +181,7 @@ fn is_exempt(payload: &Payload) -> bool {
             | Payload::CommandDistribution(..)
             | Payload::JobLimit(..)
             | Payload::Purge(..)
+            | Payload::Retention(..)
             | skep_protocol::identity_payload!()
     )
 }

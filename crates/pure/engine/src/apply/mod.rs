@@ -161,6 +161,7 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         | Payload::Scale(..)
         | Payload::Purge(..)
         | Payload::Reader(..)
+        | Payload::Retention(..)
         | Payload::Checkpoint(..) => apply_administration(state, record),
         // These state facts for exporters; what they change is in the events around them.
         Payload::Deployment(..)
@@ -235,6 +236,7 @@ fn apply_administration(state: &mut State, record: &Record) {
         Payload::HistoryDeletion(intent, value) => history_deletion::apply(state, *intent, value),
         Payload::Scale(intent, value) => scale::apply(state, key, *intent, value),
         Payload::Purge(intent, value) => purge::apply(state, key, *intent, value),
+        Payload::Retention(_, value) => state.set_retention(value.clone()),
         Payload::Reader(intent, value) => reader::apply(state, *intent, value),
         Payload::Checkpoint(intent, value) => checkpoint::apply(state, *intent, value),
         other => unreachable!("{} has another applier", other.value_type().name()),

@@ -37,6 +37,7 @@ mod reader;
 mod rejection;
 mod resource;
 mod resource_deletion;
+mod retention;
 mod scale;
 mod signal;
 mod suspension;
@@ -53,7 +54,7 @@ use skep_protocol::{
     MessageCorrelationIntent, MessageImportIntent, Payload, ProcessInstanceBatchIntent,
     ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent, ProcessInstanceIntent,
     ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent, ReaderIntent, Rejection,
-    ResourceDeletionIntent, SignalIntent, VariableDocumentIntent,
+    ResourceDeletionIntent, RetentionIntent, SignalIntent, VariableDocumentIntent,
 };
 
 use self::rejection::{Verdict, invalid_argument, invalid_state, unknown_command};
@@ -191,6 +192,7 @@ fn dispatch_administration(context: &mut Context<'_>, command: &Command) -> Verd
         }
         Payload::Scale(intent, value) => scale::process(context, command, *intent, value)?,
         Payload::Purge(intent, value) => purge::process(context, command, *intent, value)?,
+        Payload::Retention(RetentionIntent::Update, value) => retention::update(context, value)?,
         Payload::Checkpoint(CheckpointIntent::Create, value) => {
             checkpoint::create(context, value);
         }

@@ -105,6 +105,7 @@ impl State {
             message_backlogs: record.message_key;
             job_limits: record.revision, phase;
             job_pools: held, admitted, active;
+            last_retention: sequence;
         }
         keys! { definition_drains definition_holds imported_messages job_pool_values }
         digest

@@ -33,6 +33,7 @@ mod lanes;
 mod name;
 mod outputs;
 mod purge;
+mod retention;
 mod rows;
 mod shared;
 mod spare_rows;
@@ -533,6 +534,8 @@ tables! {
     126 imported_messages: (TenantName, String) => Key,
     /// Job to the value of the header expression that names its pool.
     127 job_pool_values: Key => job_limits::PoolValue,
+    /// One row after the first update of the retention.
+    128 last_retention: u8 => skep_protocol::RetentionRecord,
     /// One row after the first purge. Not in the meta bytes: an earlier release would drop it there.
     90 last_purge: u8 => LastPurge,
 }

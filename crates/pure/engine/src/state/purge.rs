@@ -7,12 +7,13 @@ use super::{Caches, IncidentCounts, State};
 /// Key of the only row of `last_purge`.
 const ROW: u8 = 0;
 
-/// Tables about the cluster instead of its processes: positions and dead letters of exporters, scaling in progress, and
-/// identity data.
+/// Tables about the cluster instead of its processes: positions and dead letters of exporters, scaling in progress,
+/// the retention, and identity data.
 const TABLES_KEPT: &[&str] = &[
     "readers",
     "bootstraps",
     "last_purge",
+    "last_retention",
     "identities",
     "identities_by_member",
     "identities_initialized",

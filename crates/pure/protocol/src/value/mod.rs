@@ -30,6 +30,7 @@ mod path;
 mod process_instance;
 mod purge;
 mod reader;
+mod retention;
 mod scale;
 mod secret;
 mod signal;
@@ -66,6 +67,7 @@ pub use path::*;
 pub use process_instance::*;
 pub use purge::*;
 pub use reader::*;
+pub use retention::*;
 pub use scale::*;
 pub use secret::*;
 pub use signal::*;
@@ -131,6 +133,7 @@ crate::payload::payloads! {
     218 DefinitionDrain "DEFINITION_DRAIN" shared DefinitionDrainIntent DefinitionDrainRecord,
     219 DefinitionHold "DEFINITION_HOLD" owned DefinitionHoldIntent DefinitionHoldRecord,
     220 MessageImport "MESSAGE_IMPORT" owned MessageImportIntent Box<MessageImportRecord>,
+    221 Retention "RETENTION" shared RetentionIntent RetentionRecord,
     230 JobPermit "JOB_PERMIT" owned JobPermitIntent JobPermitRecord,
     240 SecretReference "SECRET_REFERENCE" owned SecretReferenceIntent SecretReferenceRecord,
     241 AgentDefinition "AGENT_DEFINITION" owned AgentDefinitionIntent AgentDefinitionRecord,

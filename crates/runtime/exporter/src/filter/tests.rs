@@ -80,6 +80,8 @@ fn events_are_exported_and_what_the_engine_does_for_itself_is_not() {
     let reader = Payload::Reader(ReaderIntent::Acknowledged, ReaderRecord::default());
     let reader = record(RecordType::Event, reader);
     assert!(!usual.lets(&reader) && !filter(&[("index.reader", "true")]).lets(&reader));
+    let retention = Payload::Retention(skep_protocol::RetentionIntent::Updated, Default::default());
+    assert!(!filter(&[("index.retention", "true")]).lets(&record(RecordType::Event, retention)));
     let other = filter(&[("index.job", "false"), ("index.command", "true")]);
     assert!(!other.lets(&job(RecordType::Event)) && !other.lets(&job(RecordType::Command)));
     assert!(

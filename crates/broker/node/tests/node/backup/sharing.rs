@@ -71,20 +71,26 @@ fn unpack(fixture: &str, backups: &Path) -> FolderStore {
     FolderStore::new(Arc::new(OsDisk), backups)
 }
 
-/// `format4.txt` is a backup that 7789150c wrote with the id 4: six instances in two partitions.
+/// 7789150c wrote `format4.txt` with the id 4, and 0.1.4 `format5.txt` with the id 5: six instances in two partitions.
 #[tokio::test]
-async fn a_backup_of_format_4_restores_and_the_next_has_format_5() {
+async fn a_backup_of_format_4_or_5_restores_and_the_next_has_format_6() {
+    for format in [4, 5] {
+        restore_and_back_up(format).await;
+    }
+}
+
+async fn restore_and_back_up(format: u32) {
     let folder = tempfile::tempdir().unwrap();
     let (data, backups) = (folder.path().join("data"), folder.path());
-    let store = unpack("format4.txt", backups);
-    assert_eq!(read_manifest(&store, 4).unwrap().format_version, 4);
-    restore(&store, &settings(4, &data), &Environment::system()).await.unwrap();
+    let store = unpack(&format!("format{format}.txt"), backups);
+    assert_eq!(read_manifest(&store, format.into()).unwrap().format_version, format);
+    restore(&store, &settings(format.into(), &data), &Environment::system()).await.unwrap();
 
     let broker = start(&data, backups).await;
     assert_eq!(found(&broker, "process-instances").await.len(), 6);
-    broker.backups().unwrap().take(5).await.unwrap();
-    assert_eq!(completed(&broker, 5).await.state, BackupState::Completed);
-    assert_eq!(read_manifest(&store, 5).unwrap().format_version, 5);
+    broker.backups().unwrap().take(6).await.unwrap();
+    assert_eq!(completed(&broker, 6).await.state, BackupState::Completed);
+    assert_eq!(read_manifest(&store, 6).unwrap().format_version, 6);
     broker.shutdown().await;
 }
 

@@ -131,7 +131,7 @@ impl Check<'_, '_> {
             | Payload::Reader(..) | Payload::Resource(..) | Payload::ResourceDeletion(..) | Payload::Scale(..)
             | Payload::Signal(..) | Payload::SignalSubscription(..) | Payload::Timer(..) | Payload::UserTask(..)
             | Payload::ImportedKey(..) | Payload::Variable(..) | Payload::JobPermit(..)
-            | Payload::DefinitionDrain(..) | Payload::DefinitionHold(..) => self.internal(),
+            | Payload::DefinitionDrain(..) | Payload::DefinitionHold(..) | Payload::Retention(..) => self.internal(),
         }
     }
 

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use skep_protocol::{
     AgentDefinitionIntent, Caller, DecisionIntent, DecisionRequirementsIntent, FormIntent,
     IncidentIntent, Key, NO_KEY, Payload, ProcessIntent, ProcessRecord, Record, RecordType,
-    ResourceIntent,
+    ResourceIntent, RetentionIntent,
 };
 
 use crate::limits::{RETOLD_BYTES_MAX, RETOLD_RECORDS_MAX};
@@ -30,7 +30,14 @@ pub struct Retelling {
 type Tell = fn(&State, Key, &mut Page) -> Option<Key>;
 
 /// The tables in the order of their events: what others refer to comes first.
-const TABLES: [Tell; 12] = [
+const TABLES: [Tell; 13] = [
+    |state, _, page| {
+        let record = state.retention();
+        if !record.rules.is_empty() {
+            page.event(NO_KEY, 0, Payload::Retention(RetentionIntent::Updated, record));
+        }
+        None
+    },
     |state, from, page| page.fill(state, &state.processes, from, tell_process),
     |state, from, page| {
         page.fill(state, &state.decision_requirements, from, |_, key, row, page| {
