@@ -65,7 +65,9 @@ pub use request::{
     Placed, Problem, ProblemKind, Restricted, SearchQuery, StatisticQuery, ViewQuery, ViewRequest,
     ViewResponse,
 };
-pub use retention::{History, clock::RetentionTime};
+pub use retention::{
+    History, clock::RetentionTime, expiry::ExpiryStatus, periods::RetentionPeriods,
+};
 pub use schema::coverage::{Coverage, Gap, Inventory};
 pub use statistic::{Group, Statistic};
 pub use view::completeness::{Completeness, MissingHistory};

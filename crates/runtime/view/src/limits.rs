@@ -302,6 +302,9 @@ pub(crate) const CLOCK_JUMP_MIN: Duration = Duration::from_secs(60 * 60);
 /// Uptime after which retention follows such a step: an operator has had a day to correct the clock.
 pub(crate) const CLOCK_JUMP_PROBATION: Duration = Duration::from_secs(24 * 60 * 60);
 
+/// Time between two writes of the retention clock during that probation: a restart loses this much of it.
+pub(crate) const CLOCK_STORE_PAUSE_DISPUTED: Duration = Duration::from_secs(10);
+
 /// Time between two writes of the retention clock: far below [`CLOCK_JUMP_MIN`], so that a restart is no jump.
 pub(crate) const CLOCK_STORE_PAUSE: Duration = Duration::from_secs(5 * 60);
 
@@ -311,6 +314,15 @@ pub(crate) const VACUUM_STEPS: usize = 8;
 /// Interval at which per-process retention scans again the instances that it skipped, milliseconds: the scan reads every
 /// instance between the shortest and the longest retention.
 pub(crate) const RETENTION_RESCAN_MS: i64 = 24 * 60 * 60 * 1000;
+
+/// Advances of the replicated retention time in the shortest period, at most. Each is a record in the log.
+pub(crate) const RETENTION_STEPS_PER_PERIOD: i64 = 1_000;
+
+/// The least such advance for a short period: one pass of the maintenance.
+pub(crate) const RETENTION_STEP_MIN: Duration = MAINTENANCE_PAUSE;
+
+/// The same for a long period: it bounds how late history expires, and how much expires at once.
+pub(crate) const RETENTION_STEP_MAX: Duration = Duration::from_secs(60);
 
 /// Retention of audit log entries: longer than that of instances, so that the log still shows who deleted one.
 pub const AUDIT_RETENTION_DEFAULT: Duration = Duration::from_secs(90 * 24 * 60 * 60);

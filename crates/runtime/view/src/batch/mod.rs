@@ -8,7 +8,7 @@ pub(crate) mod variables;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use skep_protocol::{DEFAULT_TENANT, Key, Payload};
+use skep_protocol::{DEFAULT_TENANT, Key, Payload, RetentionRecord};
 
 use self::changes::Touched;
 use self::counters::Counters;
@@ -57,6 +57,8 @@ pub(crate) struct Batch {
     pub(crate) deleted_evaluations: Vec<Key>,
     /// Process definitions and decision requirements graphs whose history a command deleted.
     pub(crate) deleted_definitions: Vec<Key>,
+    /// In log order.
+    pub(crate) retention: Vec<RetentionEvent>,
     /// It ends in the middle of the entry that follows this position.
     pub(crate) entry_after: Option<u64>,
     /// The timestamps of its first and its last record.
@@ -103,6 +105,13 @@ pub(crate) struct AgentEvent {
     pub(crate) key: Key,
     pub(crate) at: i64,
     pub(crate) payload: Payload,
+}
+
+/// An event that bears on what expires.
+#[derive(Debug)]
+pub(crate) enum RetentionEvent {
+    Updated(RetentionRecord),
+    RootEnded { key: Key, at: i64 },
 }
 
 /// A user task that ended within a batch.

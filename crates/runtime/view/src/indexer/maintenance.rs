@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use metrics::{Gauge, gauge};
+use skep_protocol::Feature;
 use tokio::time::Instant;
 
 use super::erasure::Erasure;
@@ -17,7 +18,8 @@ use crate::limits::{
 };
 use crate::partition::{ErasureReply, Partition};
 use crate::retention::clock::RetentionClock;
-use crate::retention::{History, Retention, deleted_definitions, deletion};
+use crate::retention::expiry::Expiry;
+use crate::retention::{deleted_definitions, deletion};
 use crate::schema::indexes;
 use crate::term::clean::Cleaner;
 use crate::term::compaction::Compactor;
@@ -26,9 +28,8 @@ use crate::view::View;
 /// The maintenance schedule and progress of one partition.
 pub(crate) struct Maintenance {
     partition: Arc<Partition>,
-    retention: Retention,
+    expiry: Expiry,
     view: View,
-    clock: RetentionClock,
     due: Instant,
     /// Rows that were written since the last pass.
     rows_written: usize,
@@ -50,12 +51,11 @@ pub(crate) struct Maintenance {
 impl Maintenance {
     pub(crate) fn new(partition: Arc<Partition>, view: &View) -> Result<Self, ViewError> {
         let (config, number) = (view.config(), partition.number);
+        let clock =
+            partition.database.transact(|it| RetentionClock::load(it, config.time.clone()))?;
         Ok(Self {
-            clock: partition
-                .database
-                .transact(|it| RetentionClock::load(it, config.time.clone()))?,
             partition,
-            retention: Retention::new(config.history.clone()),
+            expiry: Expiry::new(view.retention_settings(), clock),
             view: view.clone(),
             due: Instant::now(),
             rows_written: 0,
@@ -102,11 +102,8 @@ impl Maintenance {
         self.rows_written += batch.len();
         self.instances_written += batch.process_instances.len();
         // Searches wait for a pass, so it removes about one large batch at a time.
-        if self.has_removed && self.rows_written >= ROWS_WAITING_MAX {
+        if self.expiry.written(batch) || self.has_removed && self.rows_written >= ROWS_WAITING_MAX {
             self.due = Instant::now();
-        }
-        if let Some((_, last)) = batch.times {
-            self.clock.observe(last);
         }
     }
 
@@ -121,12 +118,13 @@ impl Maintenance {
         let is_more = match self.maintain() {
             // Maintenance that finds no room must not keep the log from being read.
             Err(error) if error.is_no_space() => {
-                self.retention = Retention::new(self.view.config().history.clone());
+                self.expiry.rescan();
                 self.abandon_erasure();
                 self.view.release_ballast()
             }
             done => done?,
         };
+        *self.partition.expiry.lock() = self.expiry.status();
         self.report()?;
         let pause = if is_more {
             BUSY_MAINTENANCE_PAUSE
@@ -154,17 +152,13 @@ impl Maintenance {
             return Ok(true);
         }
         let is_deleting = database.transact(|it| deleted_definitions::resume(it, instances_max))?;
+        if is_deleting {
+            self.expiry.note_deletion();
+        }
+        let is_replicated = self.view.feature_level() >= Feature::RETENTION.level;
         let (is_expiring, removed) = database.transact(|transaction| {
-            let Some(now) = self.clock.now(transaction)? else {
-                return Ok((false, deletion::sweep(transaction, rows_max)?));
-            };
-            let is_more = self.retention.expire(transaction, now, instances_max)?;
-            let old = History::cutoff(self.retention.usual(), now);
-            let removed = deletion::expire_standalone(transaction, old, rows_max)?;
-            let old = History::cutoff(self.view.config().audit_retention, now);
-            let removed = removed + deletion::expire_audit_log(transaction, old, rows_max)?;
-            let is_more = self.retention.expire_decisions(transaction, now, rows_max)? || is_more;
-            Ok((is_more, removed + deletion::sweep(transaction, rows_max)?))
+            let expired = self.expiry.run(transaction, is_replicated, (instances_max, rows_max))?;
+            Ok((expired.is_more, expired.rows + deletion::sweep(transaction, rows_max)?))
         })?;
         self.has_removed = removed > 0;
         database.transact(|it| self.cleaner.run(it, removed + database.take_swept()))?;
@@ -254,11 +248,11 @@ impl Maintenance {
 mod tests {
     use tokio::sync::oneshot::{self, error::TryRecvError};
 
-    use skep_protocol::Key;
+    use skep_protocol::{Key, RetentionRecord};
 
     use super::*;
-    use crate::batch::Watermark;
     use crate::batch::variables::Identity;
+    use crate::batch::{RetentionEvent, Watermark};
     use crate::database::Database;
     use crate::entity::{ElementInstance, ProcessInstance};
     use crate::limits::HISTORY_DEFAULT;
@@ -300,7 +294,12 @@ mod tests {
         let period_ms = 2 * i64::try_from(HISTORY_DEFAULT.as_millis()).unwrap();
         for pass in 1..=3 {
             let keys = (pass * count..(pass + 1) * count).map(|number| 3 * number);
-            let batch = ended_instances(keys, pass.cast_signed() * period_ms);
+            let time = pass.cast_signed() * period_ms;
+            let mut batch = ended_instances(keys, time);
+            let rules = vec![maintenance.view.retention_settings().rule(time)];
+            batch
+                .retention
+                .push(RetentionEvent::Updated(RetentionRecord { sequence: pass, rules }));
             let written = Watermark { next_entry: pass, position: pass, is_seeding: false };
             partition.write(&batch, written).unwrap();
             maintenance.written(&batch);

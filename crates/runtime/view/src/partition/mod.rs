@@ -69,6 +69,8 @@ pub(crate) struct Partition {
     sender: SnapshotSender,
     /// The change feed for the console.
     pub(crate) changes: Changes,
+    /// As of the last maintenance.
+    pub(crate) expiry: Mutex<Option<crate::retention::expiry::ExpiryStatus>>,
     /// A request for an erasure, until the indexer takes it.
     pub(crate) erasure: Mutex<Option<ErasureReply>>,
     /// The indexer is to acknowledge the log without its usual pause.

@@ -12,7 +12,7 @@ mod variables;
 use rusqlite::Transaction;
 use skep_protocol::Key;
 
-use super::erasure;
+use super::{erasure, origin};
 use crate::entity::state::DefinitionState;
 use crate::limits::INSTANCES_SWEPT_AT_ONCE;
 
@@ -34,6 +34,7 @@ const OF_INSTANCES: &[(&str, &str)] = &[
     ("agent_history", "instance"),
     ("imported_key", "instance"),
     ("late_business_id", "key"),
+    ("retention_origin", "key"),
 ];
 
 /// Rows that belong to no process instance and have the default retention: batch operations with their items, and job counts.
@@ -65,13 +66,14 @@ pub(crate) fn doom(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Re
     Ok(())
 }
 
-/// Deletes one instance. Those that it called stay, and become roots so that retention finds them.
+/// Deletes one instance. Those that it called stay, and become roots that expire when their former root would.
 pub(crate) fn delete(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Result<()> {
     // The engine cannot tell the key of an ended instance from that of an ended element.
     if transaction
         .prepare_cached("SELECT 1 FROM process_instance WHERE key = ?")?
         .exists([instance])?
     {
+        origin::pass_on(transaction, instance)?;
         let detach = "UPDATE process_instance SET parent = 0, parent_element = 0 WHERE parent = ? AND parent != 0";
         transaction.prepare_cached(detach)?.execute([instance])?;
         doom(transaction, instance)?;
@@ -121,6 +123,18 @@ pub(crate) fn expire_standalone(
         removed += transaction.prepare_cached(sql)?.execute((before, rows_max))?;
     }
     Ok(removed)
+}
+
+/// Whether [`expire_standalone`] or [`expire_audit_log`] would remove anything, each with its cutoff.
+pub(crate) fn has_expired_rows(
+    transaction: &Transaction<'_>,
+    cutoffs: (i64, i64),
+) -> rusqlite::Result<bool> {
+    let mut any = transaction.prepare_cached(
+        "SELECT 1 FROM batch_operation WHERE ended < ?1 UNION ALL SELECT 1 FROM job_count WHERE minute < ?1 / 60000
+         UNION ALL SELECT 1 FROM tenant_job_count WHERE minute < ?1 / 60000 UNION ALL SELECT 1 FROM audit_log WHERE time < ?2",
+    )?;
+    any.exists(cutoffs)
 }
 
 /// Removes up to `rows_max` audit log entries that are older than `before`. Returns their number.
@@ -280,6 +294,7 @@ mod tests {
         "definition_tenant",
         "variable_name",
         "erasure",
+        "retention",
         "document_reference",
         "deleted_instance",
     ];

@@ -5,17 +5,30 @@ pub(crate) mod clock;
 pub(crate) mod deleted_definitions;
 pub(crate) mod deletion;
 pub(crate) mod erasure;
+pub(crate) mod expiry;
+mod origin;
+pub(crate) mod periods;
 pub(crate) mod purge;
+pub(crate) mod rules;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use rusqlite::Transaction;
 use skep_protocol::Key;
 
+use self::periods::RetentionPeriods;
 use crate::entity::sql::tenant_of;
 use crate::limits::{HISTORY_DEFAULT, RETENTION_RESCAN_MS};
 use crate::schema::MINUTE_MS;
+
+#[cfg_attr(not(test), expect(unused_imports, reason = "for the transfer of history"))]
+pub(crate) use rules::oldest_kept_ms;
+
+fn millis(duration: Duration) -> i64 {
+    i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
+}
 
 /// How long a root process instance is kept after its end, with all that it called. The last field that matches applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,36 +72,55 @@ impl History {
 
     /// The cutoff of a period: rows that ended before it have expired.
     pub(crate) fn cutoff(period: Duration, now_ms: i64) -> i64 {
-        now_ms.saturating_sub(i64::try_from(period.as_millis()).unwrap_or(i64::MAX))
+        now_ms.saturating_sub(millis(period))
     }
 }
 
-/// Rows that ended before `?1`, oldest first, after the cursor `(?2, ?3)`: key, end, and if `?5`, tenant and process id.
+/// Rows that ended before `?1`, oldest first, after the cursor `(?2, ?3)`: key, end, if `?5` tenant and process id, and
+/// whether another query has the row.
 const ROOT_INSTANCES: &str = concat!(
     "SELECT i.key, i.ended, iif(?5, ",
     tenant_of!("i.definition"),
-    ", ''), iif(?5, (SELECT id FROM process_definition WHERE key = i.definition), NULL) FROM process_instance i
+    ", ''), iif(?5, (SELECT id FROM process_definition WHERE key = i.definition), NULL),
+     EXISTS (SELECT 1 FROM retention_origin WHERE key = i.key) FROM process_instance i
      WHERE i.ended IS NOT NULL AND coalesce(i.parent, 0) = 0 AND i.ended < ?1 AND (i.ended, i.key) > (?2, ?3)
      ORDER BY i.ended, i.key LIMIT ?4"
+);
+
+/// Like [`ROOT_INSTANCES`], for those with an [`origin`].
+const ORIGINS: &str = concat!(
+    "SELECT o.key, o.ended, iif(?5, ",
+    tenant_of!("o.definition"),
+    ", ''), iif(?5, (SELECT id FROM process_definition WHERE key = o.definition), NULL), 0
+     FROM retention_origin o CROSS JOIN process_instance i ON i.key = o.key
+     WHERE o.ended < ?1 AND (o.ended, o.key) > (?2, ?3) ORDER BY o.ended, o.key LIMIT ?4"
 );
 
 /// Like [`ROOT_INSTANCES`], for decisions that no process evaluated.
 const STANDALONE_DECISIONS: &str = concat!(
     "SELECT i.rowid, i.evaluated, iif(?5, ",
     tenant_of!("i.decision"),
-    ", ''), NULL FROM decision_instance i
+    ", ''), NULL, 0 FROM decision_instance i
      WHERE i.instance = 0 AND i.evaluated < ?1 AND (i.evaluated, i.rowid) > (?2, ?3) ORDER BY i.evaluated, i.rowid LIMIT ?4"
 );
 
-/// Deletes expired history.
-pub(crate) struct Retention {
-    history: History,
+/// Finds and deletes the history that has expired by one set of periods.
+struct Retention {
+    periods: Arc<RetentionPeriods>,
     /// For each query and period: the end and key of the last row that was skipped because it has another period.
     cursors: BTreeMap<(&'static str, Duration), (i64, Key)>,
     /// The time of the last pass.
     last_ms: i64,
     /// When `cursors` was last cleared.
     rescanned_ms: i64,
+}
+
+/// The result of a bounded pass.
+#[derive(Default)]
+pub(crate) struct Removed {
+    pub(crate) rows: usize,
+    /// It has stopped at its limit.
+    pub(crate) is_more: bool,
 }
 
 /// Expired rows, each with its end and key.
@@ -99,52 +131,108 @@ struct Expired {
 }
 
 impl Retention {
-    pub(crate) fn new(history: History) -> Self {
-        Self { history, cursors: BTreeMap::new(), last_ms: i64::MIN, rescanned_ms: i64::MIN }
+    fn new(periods: impl Into<Arc<RetentionPeriods>>) -> Self {
+        let (periods, cursors) = (periods.into(), BTreeMap::new());
+        Self { periods, cursors, last_ms: i64::MIN, rescanned_ms: i64::MIN }
     }
 
-    /// The default period.
-    pub(crate) fn usual(&self) -> Duration {
-        self.history.usual
+    /// Scans again from this end time on.
+    fn rewind(&mut self, ended: i64) {
+        self.cursors.values_mut().for_each(|cursor| *cursor = (*cursor).min((ended, 0)));
     }
 
-    /// Deletes some expired instances, the oldest first. True when there may be more.
-    pub(crate) fn expire(
-        &mut self,
-        transaction: &Transaction<'_>,
-        now_ms: i64,
-        instances_max: usize,
-    ) -> rusqlite::Result<bool> {
-        // Instances may end before the cursors: after the clock was set back, or when their caller is deleted.
+    fn rescan_origins(&mut self) {
+        self.cursors.retain(|(sql, _), _| *sql != ORIGINS);
+    }
+
+    /// Instances may end before the cursors after the clock was set back, or appear there after a salvage.
+    fn rescan_if_due(&mut self, now_ms: i64) {
         let is_set_back =
             std::mem::replace(&mut self.last_ms, now_ms).saturating_sub(now_ms) > MINUTE_MS;
         if is_set_back || now_ms.saturating_sub(self.rescanned_ms) > RETENTION_RESCAN_MS {
             self.cursors.clear();
             self.rescanned_ms = now_ms;
         }
-        // Evicted instances no longer count as missing once they would have expired.
-        let longest = self.history.overrides().fold(self.usual(), Duration::max);
+    }
+
+    /// The cutoffs of the default period and of the audit log.
+    fn cutoffs(&self, now_ms: i64) -> (i64, i64) {
+        let RetentionPeriods { history, audit_log } = &*self.periods;
+        (History::cutoff(history.usual, now_ms), History::cutoff(*audit_log, now_ms))
+    }
+
+    /// The cutoff of the longest period. Evicted instances no longer count as missing once they would have expired.
+    fn last_cutoff(&self, now_ms: i64) -> i64 {
+        let history = &self.periods.history;
+        History::cutoff(history.overrides().fold(history.usual, Duration::max), now_ms)
+    }
+
+    /// Deletes some of all that has expired at a time. The rows of instances are left to the sweep, and not counted.
+    fn apply(
+        &mut self,
+        transaction: &Transaction<'_>,
+        now_ms: i64,
+        (instances_max, rows_max): (usize, usize),
+    ) -> rusqlite::Result<Removed> {
+        let is_more = self.expire(transaction, now_ms, instances_max)?;
+        let (usual, audit_log) = self.cutoffs(now_ms);
+        let rows = deletion::expire_standalone(transaction, usual, rows_max)?
+            + deletion::expire_audit_log(transaction, audit_log, rows_max)?;
+        let is_more = self.expire_decisions(transaction, now_ms, rows_max)? || is_more;
+        Ok(Removed { rows, is_more })
+    }
+
+    /// A dry run of [`Self::apply`] that stops at the first row.
+    fn probe(
+        &mut self,
+        transaction: &Transaction<'_>,
+        now_ms: i64,
+        rows_max: usize,
+    ) -> rusqlite::Result<Removed> {
+        self.rescan_if_due(now_ms);
+        let mut evicted = transaction.prepare_cached("SELECT 1 FROM place WHERE evicted < ?")?;
+        let mut is_found = evicted.exists([self.last_cutoff(now_ms)])?
+            || deletion::has_expired_rows(transaction, self.cutoffs(now_ms))?;
+        let mut is_more = false;
+        for sql in [ROOT_INSTANCES, ORIGINS, STANDALONE_DECISIONS] {
+            let expired = self.scan(transaction, sql, now_ms, rows_max, true)?;
+            is_found |= !expired.rows.is_empty();
+            is_more |= expired.is_more;
+        }
+        Ok(Removed { rows: is_found.into(), is_more })
+    }
+
+    /// Deletes some expired instances, the oldest first. True when there may be more.
+    fn expire(
+        &mut self,
+        transaction: &Transaction<'_>,
+        now_ms: i64,
+        instances_max: usize,
+    ) -> rusqlite::Result<bool> {
+        self.rescan_if_due(now_ms);
         let mut forget =
             transaction.prepare_cached("UPDATE place SET evicted = NULL WHERE evicted < ?")?;
-        forget.execute([History::cutoff(longest, now_ms)])?;
-        let periods = self.history.overrides().chain([self.usual()]).collect();
-        let expired = self.scan(transaction, ROOT_INSTANCES, periods, now_ms, instances_max)?;
-        deletion::bulk::doom(transaction, expired.rows.iter().map(|(_, key)| *key).collect())?;
-        if let Some((ended, _)) = expired.rows.iter().max() {
-            deletion::note_since(transaction, *ended)?;
+        forget.execute([self.last_cutoff(now_ms)])?;
+        let mut is_more = false;
+        for sql in [ROOT_INSTANCES, ORIGINS] {
+            let expired = self.scan(transaction, sql, now_ms, instances_max, false)?;
+            deletion::bulk::doom(transaction, expired.rows.iter().map(|(_, key)| *key).collect())?;
+            if let Some((ended, _)) = expired.rows.iter().max() {
+                deletion::note_since(transaction, *ended)?;
+            }
+            is_more |= expired.is_more;
         }
-        Ok(expired.is_more)
+        Ok(is_more)
     }
 
     /// Deletes some expired decisions that no process evaluated. True when there may be more.
-    pub(crate) fn expire_decisions(
+    fn expire_decisions(
         &mut self,
         transaction: &Transaction<'_>,
         now_ms: i64,
         rows_max: usize,
     ) -> rusqlite::Result<bool> {
-        let periods = self.history.of_tenants.values().copied().chain([self.usual()]).collect();
-        let expired = self.scan(transaction, STANDALONE_DECISIONS, periods, now_ms, rows_max)?;
+        let expired = self.scan(transaction, STANDALONE_DECISIONS, now_ms, rows_max, false)?;
         let mut delete =
             transaction.prepare_cached("DELETE FROM decision_instance WHERE rowid = ?")?;
         for (_, row) in &expired.rows {
@@ -153,18 +241,26 @@ impl Retention {
         Ok(expired.is_more)
     }
 
-    /// Reads up to `rows_max` rows for each period, and returns those that have this period.
+    /// Reads up to `rows_max` rows for each period, and returns those that have this period. A dry run stops at the
+    /// first, so that no cursor passes it.
     fn scan(
         &mut self,
         transaction: &Transaction<'_>,
         sql: &'static str,
-        periods: BTreeSet<Duration>,
         now_ms: i64,
         rows_max: usize,
+        is_dry_run: bool,
     ) -> rusqlite::Result<Expired> {
+        let history = &self.periods.history;
+        let mut periods = BTreeSet::from([history.usual]);
+        if sql == STANDALONE_DECISIONS {
+            periods.extend(history.of_tenants.values());
+        } else {
+            periods.extend(history.overrides());
+        }
         let mut oldest = transaction.prepare_cached(sql)?;
         let mut expired = Expired::default();
-        let has_overrides = self.history.overrides().next().is_some();
+        let has_overrides = history.overrides().next().is_some();
         for period in periods {
             let (ended, key) = self.cursors.get(&(sql, period)).copied().unwrap_or((i64::MIN, 0));
             let before = History::cutoff(period, now_ms);
@@ -175,10 +271,12 @@ impl Retention {
                 let found = (row.get(1)?, row.get(0)?);
                 let (tenant, process) =
                     (row.get_ref(2)?.as_str()?, row.get_ref(3)?.as_str_or_null()?);
-                if self.history.period(tenant, process) == period {
-                    expired.rows.push(found);
-                } else {
+                if history.period(tenant, process) != period || row.get(4)? {
                     self.cursors.insert((sql, period), found);
+                } else if is_dry_run {
+                    return Ok(Expired { rows: vec![found], is_more: false });
+                } else {
+                    expired.rows.push(found);
                 }
             }
             expired.is_more |= count == rows_max;
@@ -194,6 +292,10 @@ mod tests {
 
     const SECOND: Duration = Duration::from_secs(1);
     const AT_ONCE: usize = 500;
+
+    fn retention(history: History) -> Retention {
+        Retention::new(RetentionPeriods { history, audit_log: SECOND })
+    }
 
     fn left(database: &Database) -> Vec<Key> {
         let keys = database.read(|connection| {
@@ -213,7 +315,7 @@ mod tests {
         database.transact(|it| it.execute_batch(rows)).unwrap();
         let of_processes =
             BTreeMap::from([("order".to_owned(), 90 * SECOND), ("ping".to_owned(), SECOND)]);
-        let mut retention = Retention::new(History { of_processes, ..(10 * SECOND).into() });
+        let mut retention = retention(History { of_processes, ..(10 * SECOND).into() });
         let mut expire =
             |now_ms| database.transact(|it| retention.expire(it, now_ms, AT_ONCE)).unwrap();
         assert!(!expire(5_000));
@@ -233,7 +335,7 @@ mod tests {
             INSERT INTO decision_instance (key, instance, decision, evaluated) VALUES ('a', 0, 5, 0), ('b', 0, 6, 0);";
         database.transact(|it| it.execute_batch(rows)).unwrap();
         let one = |name: &str, seconds: u32| BTreeMap::from([(name.to_owned(), seconds * SECOND)]);
-        let mut retention = Retention::new(History {
+        let mut retention = retention(History {
             usual: 10 * SECOND,
             of_processes: one("order", 20),
             of_tenants: one("red", 30),
@@ -269,7 +371,7 @@ mod tests {
         );
         database.transact(|it| it.execute_batch(&rows)).unwrap();
         let of_processes = BTreeMap::from([("order".to_owned(), 1_000 * SECOND)]);
-        let mut retention = Retention::new(History { of_processes, ..SECOND.into() });
+        let mut retention = retention(History { of_processes, ..SECOND.into() });
         let mut rounds = 1;
         while database.transact(|it| retention.expire(it, 2_000, AT_ONCE)).unwrap() {
             rounds += 1;

@@ -1,4 +1,4 @@
-//! A purge empties the database. Only the position in the log stays, and what an erasure has yet to do.
+//! A purge empties the database. Only the position in the log stays, the retention rules, and what an erasure has yet to do.
 
 use rusqlite::Transaction;
 
@@ -15,7 +15,7 @@ pub(crate) fn clear(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
     transaction.execute("UPDATE place SET rolled_up_from = ?", [i64::MAX])?;
     // Tables with delete triggers go last, when their triggers have nothing left to update.
     let mut tables = transaction.prepare(
-        "SELECT name FROM sqlite_schema t WHERE type = 'table' AND name NOT IN ('place', 'rollback_window')
+        "SELECT name FROM sqlite_schema t WHERE type = 'table' AND name NOT IN ('place', 'retention', 'rollback_window')
          AND name NOT IN ('erasure', 'document_reference', 'deleted_instance') AND name NOT GLOB 'sqlite_*'
          ORDER BY EXISTS (SELECT 1 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = t.name), name",
     )?;

@@ -42,6 +42,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("late_business_id", include_str!("late_business_ids.sql")),
     ("variable_block", include_str!("blocks.sql")),
     ("erasure", include_str!("erasure.sql")),
+    ("retention", include_str!("retention.sql")),
 ];
 
 /// The tables that only a database of [`PACKED_VERSION`] is sure to have. Below it they are empty, or missing.

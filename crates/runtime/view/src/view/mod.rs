@@ -5,6 +5,7 @@ pub(crate) mod config;
 pub(crate) mod erasure;
 mod lifecycle;
 pub(crate) mod peers;
+mod retention;
 
 use std::collections::BTreeMap;
 use std::fmt;

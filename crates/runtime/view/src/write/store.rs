@@ -9,7 +9,7 @@ use super::{agents, audit_entries, packing, steps, task_snapshot, tenants};
 use crate::aggregate::{bodies, documents, job_assignments, rollups, states};
 use crate::batch::{Batch, Watermark};
 use crate::entity::state::{SubscriptionKind, SubscriptionState};
-use crate::retention::{deleted_definitions, deletion, purge};
+use crate::retention::{deleted_definitions, deletion, purge, rules};
 use crate::schema::rollback;
 use crate::schema::row::{self, Row};
 
@@ -91,6 +91,7 @@ fn write_rows(
         documents::write(transaction, &batch.variables)?;
     }
     write_troubles(transaction, batch)?;
+    rules::write(transaction, &batch.retention)?;
     for evaluation in &batch.deleted_evaluations {
         deletion::delete_evaluation(transaction, *evaluation)?;
     }

@@ -59,7 +59,7 @@ async fn expired_instances_leave_the_analytics() {
     log.commit(10, [deployed(), begun(100, 0), begun(200, 0)].concat());
     let position = log.commit(15, completed(100));
     assert_eq!(totals(&work, position).await, [2, 1, 2, 5]);
-    let position = log.commit(31 * DAY_MS, deployed());
+    let position = work.expire(31 * DAY_MS);
     assert_only(&work, &[200]).await;
     assert_eq!(totals(&work, position).await, [1, 0, 1, 0]);
     assert_eq!(ask(&work, position).await.analytics.unwrap().history_since_ms, Some(15));

@@ -134,6 +134,7 @@ async fn the_index_of_packed_rows_is_rebuilt_without_a_loss() {
     assert_only(&work, &all).await;
     assert!(!work.ask("jobs", position).await.is_incomplete);
     work.log.commit(31 * DAY_MS, begun(60_000, 0));
+    work.expire(31 * DAY_MS);
     assert_only(&work, &[50_000, 60_000]).await;
     work.end().await;
 }

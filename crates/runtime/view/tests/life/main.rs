@@ -49,6 +49,13 @@ impl Work {
         Self::begin(View::new(place), log).await
     }
 
+    /// Commits the rule that expires history up to a time, and returns its position.
+    fn expire(&self, time_ms: i64) -> u64 {
+        let rules = vec![self.view.retention_settings().rule(time_ms)];
+        let record = RetentionRecord { sequence: 1, rules };
+        self.log.commit(time_ms, vec![(0, Payload::Retention(RetentionIntent::Updated, record))])
+    }
+
     async fn end(self) {
         self.log.end();
         self.reading.await.unwrap();
@@ -154,7 +161,7 @@ async fn assert_only(work: &Work, instances: &[u64]) {
 #[tokio::test(start_paused = true)]
 async fn what_ended_is_forgotten_after_its_time_and_what_runs_never() {
     let log = Log::new();
-    let work = Work::on(DatabaseLocation::Memory, &log).await;
+    let work = Work::begin(expiring_alone(DatabaseLocation::Memory), &log).await;
     log.commit(0, [begun(100, 0), begun(200, 100), begun(300, 0), begun(400, 0)].concat());
     log.commit(DAY_MS, completed(200));
     log.commit(2 * DAY_MS, [completed(100), completed(300)].concat());
@@ -171,7 +178,7 @@ async fn what_ended_is_forgotten_after_its_time_and_what_runs_never() {
 #[tokio::test(start_paused = true)]
 async fn deleting_an_instance_keeps_those_it_called_until_they_expire() {
     let log = Log::new();
-    let work = Work::on(DatabaseLocation::Memory, &log).await;
+    let work = Work::begin(expiring_alone(DatabaseLocation::Memory), &log).await;
     log.commit(0, [begun(100, 0), begun(200, 100), begun(300, 0)].concat());
     let executed = |key, error_message: &str| {
         let value = BatchOperationRecord {
@@ -275,6 +282,13 @@ async fn a_database_of_a_newer_version_is_left_alone() {
     assert!(std::fs::read(&path).unwrap() == before, "nothing is written there");
 }
 
+/// A view at the last feature level at which it expires history by its own clock.
+fn expiring_alone(place: DatabaseLocation) -> View {
+    let view = View::new(place);
+    view.follow_feature_level(|| FeatureLevel::V4);
+    view
+}
+
 /// A view, and the free bytes of its disk.
 fn on_disk_with(folder: &Path, forgets_when_full: bool, free: u64) -> (View, Arc<AtomicU64>) {
     let (place, free) =
@@ -330,7 +344,8 @@ async fn a_record_from_the_future_does_not_expire_later_history() {
     log.commit(90 * DAY_MS, begun(100, 0));
     let position = log.commit(0, [begun(200, 0), completed(200)].concat());
     for _start in 0..2 {
-        let work = Work::on(DatabaseLocation::Folder(folder.path().to_owned()), &log).await;
+        let view = expiring_alone(DatabaseLocation::Folder(folder.path().to_owned()));
+        let work = Work::begin(view, &log).await;
         tokio::time::sleep(Duration::from_secs(10)).await;
         assert_eq!(work.keys("process-instances", position).await, [100, 200]);
         work.end().await;

@@ -23,7 +23,7 @@ use skep_protocol::{
     ProcessInstanceIntent, PurgeIntent, Record, RecordType, ResourceIntent, ValueType,
 };
 
-use crate::batch::{AgentEvent, Batch};
+use crate::batch::{AgentEvent, Batch, RetentionEvent};
 
 pub(crate) use variable::fold_siblings;
 
@@ -123,7 +123,13 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         Payload::Audit(_, entry) => _ = batch.audit_log.entry(key).or_default().copy(entry),
         Payload::HistoryDeletion(intent, value) => deletion::fold(batch, key, *intent, value),
         Payload::Purge(PurgeIntent::Purged, _) => {
-            *batch = Batch { is_purge: true, times: Some((now, now)), ..Batch::default() };
+            let mut retention = std::mem::take(&mut batch.retention);
+            retention.retain(|it| matches!(it, RetentionEvent::Updated(_)));
+            *batch =
+                Batch { is_purge: true, times: Some((now, now)), retention, ..Batch::default() };
+        }
+        Payload::Retention(_, value) => {
+            batch.retention.push(RetentionEvent::Updated(value.clone()))
         }
         // The other intents of the types above.
         Payload::JobBatch(..)

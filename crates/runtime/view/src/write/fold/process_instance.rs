@@ -5,7 +5,7 @@ use skep_protocol::{
     ProcessInstanceRecord,
 };
 
-use crate::batch::Batch;
+use crate::batch::{Batch, RetentionEvent};
 use crate::entity::add_word;
 use crate::entity::state::{ElementState, InstanceState};
 use crate::schema::row::Id;
@@ -99,6 +99,9 @@ fn fold_process(
         _ => return,
     };
     row.state = Some(state.number());
+    if row.ended.is_some() && value.parent_process_instance_key == NO_KEY {
+        batch.retention.push(RetentionEvent::RootEnded { key, at: now });
+    }
 }
 
 fn fold_element(

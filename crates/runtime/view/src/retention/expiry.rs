@@ -1,0 +1,146 @@
+//! The expiry of one partition's history.
+//!
+//! From feature level 5 it deletes by the rules in the log alone, and uses its clock only to tell the broker when the
+//! next rule is due. Below that level it deletes by its own settings and clock.
+
+use std::sync::Arc;
+
+use rusqlite::Transaction;
+use skep_protocol::RetentionRule;
+
+use super::clock::RetentionClock;
+use super::periods::RetentionPeriods;
+use super::{Removed, Retention, millis, origin, rules};
+use crate::batch::{Batch, RetentionEvent};
+use crate::limits::{RETENTION_STEP_MAX, RETENTION_STEP_MIN, RETENTION_STEPS_PER_PERIOD};
+
+/// The replicated retention of a partition, as one replica sees it.
+#[derive(Clone, Debug)]
+pub struct ExpiryStatus {
+    /// The number of the last update; 0 before the first.
+    pub sequence: u64,
+    /// The periods of that update, and the time up to which expiry has come.
+    pub current: Option<(Arc<RetentionPeriods>, i64)>,
+    /// The earliest plausible time by this replica's clock, epoch milliseconds.
+    pub now_ms: i64,
+    /// The retention time should advance: something would expire, or an instance has ended since the last update.
+    pub is_due: bool,
+    /// This replica's clock has been set back behind the retention time, and that has lasted.
+    pub is_set_back: bool,
+}
+
+/// The scans and the clock of one partition.
+pub(crate) struct Expiry {
+    clock: RetentionClock,
+    /// The scan by the broker's own settings.
+    local: Retention,
+    /// A scan for each rule.
+    replicated: Vec<Retention>,
+    /// Looks ahead of the last rule, and deletes nothing.
+    probe: Option<Retention>,
+    /// An instance has ended since the last update.
+    has_ended: bool,
+    status: Option<ExpiryStatus>,
+}
+
+impl Expiry {
+    pub(crate) fn new(settings: RetentionPeriods, clock: RetentionClock) -> Self {
+        let local = Retention::new(settings);
+        Self { clock, local, replicated: Vec::new(), probe: None, has_ended: false, status: None }
+    }
+
+    /// As of the last pass; `None` below feature level 5, and while the clock has no time.
+    pub(crate) fn status(&self) -> Option<ExpiryStatus> {
+        self.status.clone()
+    }
+
+    fn scans(&mut self) -> impl Iterator<Item = &mut Retention> {
+        self.replicated.iter_mut().chain(&mut self.probe).chain([&mut self.local])
+    }
+
+    /// Starts all scans again, after a transaction has failed.
+    pub(crate) fn rescan(&mut self) {
+        self.scans().for_each(|it| it.rewind(i64::MIN));
+    }
+
+    /// Accounts for deleted instances: those that they called may have ended before a cursor.
+    pub(crate) fn note_deletion(&mut self) {
+        self.scans().for_each(Retention::rescan_origins);
+    }
+
+    /// Accounts for a written batch. True if it has new rules.
+    pub(crate) fn written(&mut self, batch: &Batch) -> bool {
+        if let Some((_, last)) = batch.times {
+            self.clock.observe(last);
+        }
+        if !batch.deleted.is_empty() || !batch.deleted_definitions.is_empty() {
+            self.note_deletion();
+        }
+        let (mut earliest, mut is_updated) = (i64::MAX, false);
+        for event in &batch.retention {
+            match event {
+                RetentionEvent::RootEnded { at, .. } => {
+                    (earliest, self.has_ended) = (earliest.min(*at), true);
+                }
+                RetentionEvent::Updated(_) => (is_updated, self.has_ended) = (true, false),
+            }
+        }
+        // The scans of rules need none: what ends before their time has an origin.
+        self.probe.iter_mut().for_each(|it| it.rewind(earliest));
+        is_updated
+    }
+
+    /// Deletes some of what has expired. `is_replicated` says that the feature level has rules.
+    pub(crate) fn run(
+        &mut self,
+        transaction: &Transaction<'_>,
+        is_replicated: bool,
+        limits: (usize, usize),
+    ) -> rusqlite::Result<Removed> {
+        if origin::settle(transaction)? > 0 {
+            self.note_deletion();
+        }
+        let (now_ms, record) = (self.clock.now(transaction)?, rules::load(transaction)?);
+        self.status = None;
+        if !is_replicated && record.rules.is_empty() {
+            let removed = now_ms.map(|now_ms| self.local.apply(transaction, now_ms, limits));
+            return Ok(removed.transpose()?.unwrap_or_default());
+        }
+        let (mut before, mut removed) = (std::mem::take(&mut self.replicated), Removed::default());
+        for rule in &record.rules {
+            let periods = RetentionPeriods::from(rule);
+            let known = before.extract_if(.., |it| *it.periods == periods).next();
+            let mut scan = known.unwrap_or_else(|| Retention::new(periods));
+            let Removed { rows, is_more } = scan.apply(transaction, rule.time_ms, limits)?;
+            removed = Removed { rows: removed.rows + rows, is_more: removed.is_more || is_more };
+            self.replicated.push(scan);
+        }
+        let Some(now_ms) = now_ms else { return Ok(removed) };
+        let (mut is_due, mut current) = (false, None);
+        if let Some((rule, scan)) = record.rules.last().zip(self.replicated.last()) {
+            let periods = scan.periods.clone();
+            if now_ms.saturating_sub(rule.time_ms) >= step_ms(rule) {
+                self.probe.take_if(|it| it.periods != periods);
+                let probe = self.probe.get_or_insert_with(|| Retention::new(periods.clone()));
+                let found = probe.probe(transaction, now_ms, limits.1)?;
+                is_due = found.rows > 0 || self.has_ended;
+                removed.is_more |= found.is_more;
+            }
+            current = Some((periods, rule.time_ms));
+        }
+        let is_set_back = current.as_ref().is_some_and(|it| self.clock.is_behind(it.1));
+        let sequence = record.sequence;
+        self.status = Some(ExpiryStatus { sequence, current, now_ms, is_due, is_set_back });
+        Ok(removed)
+    }
+}
+
+/// The least advance of the retention time that is worth a record.
+fn step_ms(rule: &RetentionRule) -> i64 {
+    let shortest_ms = rule.instance_periods_ms().fold(rule.audit_log_ms, i64::min);
+    (shortest_ms / RETENTION_STEPS_PER_PERIOD)
+        .clamp(millis(RETENTION_STEP_MIN), millis(RETENTION_STEP_MAX))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,60 @@
+//! The table `retention`: the rules of the last RETENTION event.
+
+use prost::Message;
+use rusqlite::types::Type;
+use rusqlite::{Connection, OptionalExtension, Transaction};
+use skep_protocol::{RetentionRecord, RetentionRule};
+
+use super::origin;
+use crate::batch::RetentionEvent;
+
+/// The last event; it has no rules if there was none.
+pub(super) fn load(connection: &Connection) -> rusqlite::Result<RetentionRecord> {
+    let record = connection.prepare_cached("SELECT record FROM retention")?.query_row([], |row| {
+        RetentionRecord::decode(row.get_ref(0)?.as_blob()?)
+            .map_err(|error| rusqlite::Error::FromSqlConversionFailure(0, Type::Blob, error.into()))
+    });
+    Ok(record.optional()?.unwrap_or_default())
+}
+
+/// Stores the events of a batch, after its process instances.
+pub(crate) fn write(
+    transaction: &Transaction<'_>,
+    events: &[RetentionEvent],
+) -> rusqlite::Result<()> {
+    if events.is_empty() {
+        return Ok(());
+    }
+    let time_of = |record: &RetentionRecord| record.rules.last().map_or(i64::MIN, |it| it.time_ms);
+    let mut time_ms = time_of(&load(transaction)?);
+    for event in events {
+        match event {
+            // No rule may expire an instance that ended after it.
+            RetentionEvent::RootEnded { key, at } if *at < time_ms => {
+                origin::postpone(transaction, *key, time_ms)?;
+            }
+            RetentionEvent::RootEnded { .. } => {}
+            RetentionEvent::Updated(record) => {
+                if std::mem::replace(&mut time_ms, time_of(record)) > time_ms {
+                    origin::set_back(transaction, time_ms)?;
+                }
+                let sql = "INSERT OR REPLACE INTO retention VALUES (1, ?)";
+                transaction.prepare_cached(sql)?.execute([record.encode_to_vec()])?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The time before which every ended instance without a caller has expired, with those that it called; `None` before the
+/// first rule. Only this database's rows of `retention_origin` are considered.
+#[cfg_attr(not(test), expect(dead_code, reason = "for the transfer of history"))]
+pub(crate) fn oldest_kept_ms(connection: &Connection) -> rusqlite::Result<Option<i64>> {
+    let Some(cutoff) = load(connection)?.rules.iter().map(RetentionRule::oldest_kept_ms).max()
+    else {
+        return Ok(None);
+    };
+    let sql = "SELECT min(?1, coalesce(min(i.ended), ?1)) FROM retention_origin o JOIN process_instance i USING (key)
+               WHERE coalesce(o.ended >= ?1, 1)";
+    connection.query_row(sql, [cutoff], |row| row.get(0))
+}
