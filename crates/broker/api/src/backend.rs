@@ -158,6 +158,11 @@ pub trait Backend: Send + Sync + 'static {
         Vec::new()
     }
 
+    /// How the retention settings of the brokers differ from the cluster's, with the remedy.
+    fn retention_warning(&self) -> Option<String> {
+        None
+    }
+
     /// What this broker has verified of the backups; `None` unless it coordinates them.
     fn restorability(&self) -> Option<crate::backup::Restorability> {
         None

@@ -25,6 +25,7 @@
 //! | `manage` | dispatches management requests to `backups`, `exporting`, `purge`, `force` or the coordinator |
 //! | `operate`, `pause`, `time` | operator commands for this node's replicas, and virtual time |
 //! | `readiness`, `outage`, `losses` | readiness and health (ADR 42) |
+//! | `retention` | proposes the rules by which history expires |
 //! | `erasure` | removes deleted data from all files, and its documents |
 //! | `report`, `gauges`, `inspection` | status reports, sampled metrics and state dumps |
 //! | `history`, `first_partition` | the views of removed replicas, and commands for partition 1 |

@@ -100,6 +100,15 @@ pub(crate) const BROKEN_LINK_DELAY: std::time::Duration = std::time::Duration::f
 /// How long a search retries to get a confirmed commit position before its result is marked as stale: an election.
 pub(crate) const READ_INDEX_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
 
+/// How often a broker looks whether its views want a retention rule: half a pass of their maintenance.
+pub(crate) const RETENTION_POLL: std::time::Duration = std::time::Duration::from_millis(500);
+
+/// Longest wait for a broker's retention settings, and for the commit of a rule. A slower broker counts as down.
+pub(crate) const RETENTION_POLL_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
+
+/// Pause before a retention rule is proposed again, or by a follower: longer than a leader's takes to reach a view.
+pub(crate) const RETENTION_RETRY_PAUSE: std::time::Duration = std::time::Duration::from_secs(5);
+
 /// Polls of an erasure in the time that it is allowed in all.
 pub(crate) const ERASURE_POLLS: u32 = 40;
 

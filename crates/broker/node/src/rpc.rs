@@ -53,6 +53,8 @@ pub(crate) enum NodeRequest {
     Exporters,
     /// For any broker: the dead letters of the partitions that it leads.
     DeadLetters(DeadLetterRequest),
+    /// For any broker; returns its `RetentionReport`. Earlier releases refuse it.
+    Retention,
     /// For any broker; returns its `BrokerReport`.
     Portrait,
     /// For the leader of a partition; returns a `GroupStatus`.

@@ -463,14 +463,15 @@ declare! {
         VIEW: bool = broker("view", "BOOL").default("true");
 
         /// Retention of finished process instances, such as 12h or 90d; `30d,order=900d` overrides it for
-        /// the process `order`, `@red=90d` for the tenant `red`, and `order@red=1h` for both
+        /// the process `order`, `@red=90d` for the tenant `red`, and `order@red=1h` for both; it changes once
+        /// all brokers have the same value
         HISTORY: History = broker("history", "DURATION").default("30d");
 
         /// Processes whose steps and variable changes are recorded for replay: `order,@red,refund@blue` names
         /// processes, tenants or both, and `*` all; a model can also turn it on itself
         VARIABLE_HISTORY: Option<VariableHistory> = broker("variable-history", "PROCESSES");
 
-        /// Retention of audit log entries
+        /// Retention of audit log entries; it changes once all brokers have the same value
         AUDIT_RETENTION: Duration = broker("audit-retention", "DURATION").default("90d");
 
         /// Time in which deleted and expired instances leave all files of this broker, from 10s to 365d

@@ -200,6 +200,10 @@ impl Backend for RunningNode {
         self.0.broken_links()
     }
 
+    fn retention_warning(&self) -> Option<String> {
+        Self::retention_warning(self)
+    }
+
     fn restorability(&self) -> Option<skep_broker_api::Restorability> {
         self.0.backups.lock().as_ref()?.restorability.borrow().clone()
     }

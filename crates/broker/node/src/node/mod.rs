@@ -21,6 +21,7 @@ mod readiness;
 mod recovery;
 mod report;
 mod resync;
+mod retention;
 mod search;
 mod start;
 mod state_check;
@@ -105,6 +106,7 @@ struct NodeState {
     purges: purge::Standalone,
     recovery: recovery::RecoveryState,
     erasure: erasure::Erasure,
+    retention: retention::Retention,
     /// Fault points, when it was started for chaos.
     faults: Option<Arc<FaultPoints>>,
     invariants: InvariantMonitor,
@@ -135,6 +137,7 @@ impl RunningNode {
         let erasing = (config.erase_within, config.erased_documents.clone());
         let broker = Self(Arc::new(start::start(config, env.clone(), invariants).await?));
         erasure::start(&broker.0, erasing);
+        retention::start(&broker.0);
         control::start(&broker.0);
         broker.start_backups(store, backup_settings, &env)?;
         if let Some(cluster) = &broker.0.cluster {
@@ -361,6 +364,7 @@ impl RunningNode {
     pub async fn shutdown(&self) {
         self.0.recovery.stop();
         self.0.erasure.stop();
+        self.0.retention.stop();
         self.0.hand_over().await;
         self.0.hub.close();
         self.0.registry.stop();
@@ -426,6 +430,7 @@ impl Drop for NodeState {
     fn drop(&mut self) {
         self.recovery.stop();
         self.erasure.stop();
+        self.retention.stop();
         self.hub.close();
         self.registry.stop();
         drop(self.backups.lock().take());

@@ -97,6 +97,7 @@ fn idle(
         purges: crate::node::purge::Standalone::default(),
         recovery: recovery::RecoveryState::new(env),
         erasure: crate::node::erasure::Erasure::default(),
+        retention: crate::node::retention::Retention::default(),
         faults: env.faults.clone(),
         invariants: InvariantMonitor::default(),
     }

@@ -27,4 +27,5 @@ mod replicated;
 mod requests;
 mod restarts;
 mod restore;
+mod retention;
 mod support;

@@ -291,6 +291,7 @@ impl NodeState {
             }
             NodeRequest::Exporters => encode(&self.exporters_here()),
             NodeRequest::DeadLetters(request) => encode(&self.dead_letters_here(&request)),
+            NodeRequest::Retention => encode(&self.retention_report()),
             NodeRequest::Portrait => encode(&self.report()),
             NodeRequest::Status { partition } => encode(&self.group_status(partition)?),
             NodeRequest::Read { partition, question } => {

@@ -25,6 +25,7 @@ pub(super) fn add_components(management: &Management, components: &mut Component
         );
         components.push(("links".to_owned(), warning(reason)));
     }
+    components.extend(node.retention_warning().map(|it| ("retention".to_owned(), warning(it))));
     if let Some(Restorability { verified_ms, problem, rollback }) = node.restorability() {
         let mut reason = match verified_ms {
             Some(at_ms) => format!(
