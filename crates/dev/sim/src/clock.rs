@@ -1,5 +1,7 @@
 //! The wall clock of a simulated node: simulated time, shifted, running fast or slow, and jumping.
 
+use std::ops::RangeInclusive;
+
 use parking_lot::Mutex;
 use skep_env::Clock;
 use tokio::time::Instant;
@@ -12,6 +14,8 @@ pub const EPOCH_MS: i64 = 1_704_067_200_000;
 pub struct SimClock {
     start: Instant,
     state: Mutex<State>,
+    /// The least and the greatest offset before the last change.
+    extremes_ms: Mutex<(i64, i64)>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -23,17 +27,19 @@ struct State {
 
 impl SimClock {
     pub(crate) fn new(start: Instant) -> Self {
-        Self { start, state: Mutex::default() }
+        Self { start, state: Mutex::default(), extremes_ms: Mutex::default() }
     }
 
     /// Moves it at once; negative: back.
     pub fn jump(&self, offset_ms: i64) {
+        self.offsets_ms();
         let mut state = self.state.lock();
         state.offset_ms = state.offset_ms.saturating_add(offset_ms);
     }
 
     /// Makes it run faster (or slower) from now on, by so many parts per million.
     pub fn set_drift(&self, drift_ppm: i64) {
+        self.offsets_ms();
         let before_ms = self.now_ms();
         let mut state = self.state.lock();
         state.drift_ppm = drift_ppm;
@@ -46,8 +52,16 @@ impl SimClock {
         self.now_ms() - EPOCH_MS - self.elapsed_ms()
     }
 
+    /// Records its offset, and returns the range of all that it has had.
+    pub(crate) fn offsets_ms(&self) -> RangeInclusive<i64> {
+        let (offset_ms, mut extremes) = (self.offset_ms(), self.extremes_ms.lock());
+        *extremes = (extremes.0.min(offset_ms), extremes.1.max(offset_ms));
+        extremes.0..=extremes.1
+    }
+
     /// Back to simulated time.
     pub fn correct(&self) {
+        self.offsets_ms();
         *self.state.lock() = State::default();
     }
 

@@ -57,6 +57,8 @@ pub struct ClusterConfig {
     pub view: bool,
     /// How long it keeps ended instances; by default longer than any clock jumps.
     pub retention: Duration,
+    /// The period that broker 1 has instead in every second life.
+    pub mistaken_retention: Option<Duration>,
     /// Partitions that messages are spread over, when there are more than these.
     pub message_partitions: Option<u32>,
 }
@@ -79,6 +81,7 @@ impl Default for ClusterConfig {
             lives: 0,
             view: false,
             retention: Duration::from_secs(100 * 365 * 24 * 60 * 60),
+            mistaken_retention: None,
             message_partitions: None,
         }
     }
@@ -179,6 +182,8 @@ impl SimCluster {
         let (readers, zones) = (self.0.readers.clone(), self.0.zones.clone());
         let cluster = self.settings(id);
         Box::new(move |life, node| {
+            let mistaken = config.mistaken_retention.filter(|_| id.0 == 1 && life.number % 2 == 0);
+            let retention = (mistaken.unwrap_or(config.retention), node.clock.clone() as _);
             NodeConfig::Broker(Box::new(BrokerConfig {
                 allows_purge: false,
                 data: DataLocation::Folder("/data".into()),
@@ -204,7 +209,7 @@ impl SimCluster {
                         Arc::new(WhileAlive { life: life.clone(), inner }) as Arc<dyn Reader>
                     })
                     .collect(),
-                view: config.view.then(|| node.view.mount(node.disk.clone(), config.retention)),
+                view: config.view.then(|| node.view.mount(node.disk.clone(), retention)),
                 runaway: skep_engine::limits::RunawayLimits::default(),
                 business_id_uniqueness: None,
                 timeouts: config.timeouts,

@@ -76,7 +76,7 @@ impl<F: FnMut(&Scenario) -> bool> Search<F> {
 
     /// Turns off the features that the failure does not need.
     fn plainer(&mut self) {
-        let steps: [fn(&mut Scenario); 8] = [
+        let steps: [fn(&mut Scenario); 9] = [
             |it| it.shape.view = false,
             |it| it.shape.export = false,
             |it| it.burst = None,
@@ -85,6 +85,7 @@ impl<F: FnMut(&Scenario) -> bool> Search<F> {
             |it| it.tuning.memory_bytes = None,
             |it| it.tuning.failed_repairs = 0,
             |it| it.tuning.retention_ms = None,
+            |it| it.tuning.mistaken_retention_ms = None,
         ];
         for step in steps {
             let mut candidate = self.best.clone();

@@ -173,6 +173,11 @@ pub(crate) fn config_of(scenario: &Scenario) -> ClusterConfig {
         backups: scenario.faults.iter().any(takes),
         view: shape.view,
         retention: tuning.retention_ms.map_or(default.retention, Duration::from_millis),
+        // A broker that is left alone decides for the cluster.
+        mistaken_retention: tuning
+            .mistaken_retention_ms
+            .filter(|_| keeps_members(scenario))
+            .map(Duration::from_millis),
         checkpoint_interval: interval.unwrap_or(default.checkpoint_interval),
         memory_bytes: tuning.memory_bytes.unwrap_or(default.memory_bytes),
         timeouts: tuning.timeouts(),
@@ -182,6 +187,10 @@ pub(crate) fn config_of(scenario: &Scenario) -> ClusterConfig {
             .map_or(default.state_check_interval, Duration::from_millis),
         ..default
     }
+}
+
+fn keeps_members(scenario: &Scenario) -> bool {
+    scenario.disaster.is_none() && !scenario.faults.iter().any(|it| it.fault.scales())
 }
 
 /// The observations of one cluster.
@@ -255,6 +264,8 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     if run.cluster.config().backups {
         tasks.spawn(run.backups.clone().watch(run.cluster.clone()));
     }
+    let is_replicated = shape.replication_factor > 1 && keeps_members(scenario);
+    tasks.spawn(truth::retention::watch(run.cluster.clone(), is_replicated, alarms.clone()));
     let started = run.cluster.wait_until(START_MAX, |it| is_led(it, shape.partitions)).await;
     let mut end = End::default();
     if started {

@@ -170,12 +170,7 @@ impl Scenario {
         };
         let duration_ms = 2_000 + chance.below(DURATION_MS_MAX - 2_000) as u64;
         let faults = fault::generate(seeds.part("faults").value(), &shape, duration_ms);
-        let mut tuning = Tuning::random(seeds.part("tuning"));
-        // Retention follows the time of the records, and its checker the true time.
-        let is_skew = |it: &Planned| {
-            matches!(it.fault, fault::Fault::ClockJump { .. } | fault::Fault::ClockDrift { .. })
-        };
-        tuning.retention_ms.take_if(|_| faults.iter().any(is_skew));
+        let tuning = Tuning::random(seeds.part("tuning"));
         let commit_ms = tuning.latency.sync_ms + 2 * tuning.latency.link_ms;
         let burst = chance.percent(BURST_PERCENT).then(|| Burst::random(&mut chance, commit_ms));
         let mut actions = workload::generate(seeds.part("actions").value(), models, duration_ms);

@@ -92,6 +92,8 @@ pub struct Tuning {
     pub state_check_interval_ms: Option<u64>,
     /// Retention period of the history, in milliseconds; by default nothing expires.
     pub retention_ms: Option<u64>,
+    /// The period that broker 1 has instead in every second life, in milliseconds.
+    pub mistaken_retention_ms: Option<u64>,
     /// The time in which deleted data has to leave a broker's files, in milliseconds.
     pub erase_within_ms: Option<u64>,
     /// How many repairs of a view fail on each broker, before one may succeed.
@@ -154,6 +156,12 @@ impl Tuning {
             retention_ms: chance
                 .percent(RETENTION_PERCENT)
                 .then(|| chance.pick(&[500, 2_000, 6_000, 15_000])),
+            mistaken_retention_ms: seeds.part("retention").chance().pick(&[
+                None,
+                None,
+                Some(100),
+                Some(60_000),
+            ]),
             failed_repairs: seeds.part("repairs").chance().pick(&[0, 1, 2]),
             erase_within_ms: seeds.part("erasure").chance().pick(&[
                 None,

@@ -54,11 +54,19 @@ impl Drop for Mounted {
 
 impl ViewFolder {
     /// The view for a new life. It sees the free space of the node's simulated disk.
-    pub(crate) fn mount(&self, disk: SimDisk, retention: Duration) -> View {
+    pub(crate) fn mount(
+        &self,
+        disk: SimDisk,
+        (retention, clock): (Duration, Arc<dyn skep_env::Clock>),
+    ) -> View {
         let folder = or_abort(write(&self.stored.take()));
         let place = DatabaseLocation::Folder(folder.path().to_owned());
         let free_bytes = Arc::new(move || disk.free_bytes());
-        let keeping = ViewConfig { free_bytes, ..ViewConfig::new(retention, &place) };
+        let keeping = ViewConfig {
+            free_bytes,
+            time: skep_view::RetentionTime::Wall(clock),
+            ..ViewConfig::new(retention, &place)
+        };
         let view = View::keeping(place, keeping);
         self.mounted.replace(Some(Mounted { view: view.clone(), folder }));
         view

@@ -7,6 +7,7 @@ pub(crate) mod identity;
 pub(crate) mod keys;
 mod list;
 pub(crate) mod reads;
+pub(crate) mod retention;
 mod searches;
 mod views;
 
@@ -29,6 +30,9 @@ pub(crate) const KEYS: &str = "no key is issued twice across incarnations";
 
 /// The invariant of `reads`.
 pub(crate) const READS: &str = "reads are linearizable";
+
+/// The invariant of `retention`.
+pub(crate) const RETENTION: &str = "nothing expires early";
 
 /// The invariant that `disaster` watches.
 pub(crate) const REPORTED: &str = "data is served or reported";
@@ -56,6 +60,7 @@ pub(crate) async fn check_views(
     violations.extend(compare(cluster, recorder, &replicas, searches, i64::MIN).await);
     if expires {
         let expired_ms = views::await_expiry(cluster).await;
+        let expired_ms = if retention::is_paused(cluster) { i64::MIN } else { expired_ms };
         violations.extend(compare(cluster, recorder, &replicas, None, expired_ms).await);
     }
     violations

@@ -12,8 +12,8 @@ use skep_view::{
     Entity, Phase, ProblemKind, Report, SearchQuery, View, ViewError, ViewQuery, ViewRequest,
 };
 
-use super::VIEWS;
 use super::list::{KINDS, List, Numbered};
+use super::{VIEWS, retention};
 use crate::cluster::{NodeId, SimCluster};
 
 /// How long a view of a healed cluster may take to fetch missing history, in simulated time: longer
@@ -23,8 +23,9 @@ const REPAIR_MAX: Duration = Duration::from_secs(60);
 /// How long a view may take to write what is committed, in simulated time.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// How long a view may keep history that has expired, in simulated time: a few passes of its maintenance.
-const EXPIRY_DELAY_MAX: Duration = Duration::from_secs(5);
+/// How long a view may keep history that has expired, in simulated time: a few passes of its maintenance, and
+/// a proposal that is repeated.
+const EXPIRY_DELAY_MAX: Duration = Duration::from_secs(12);
 
 fn millis(duration: Duration) -> i64 {
     i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
@@ -33,7 +34,8 @@ fn millis(duration: Duration) -> i64 {
 /// Waits until all instances that have ended by now must have expired, and returns the time at which it began.
 pub(super) async fn await_expiry(cluster: &SimCluster) -> i64 {
     let began_ms = cluster.world().now_ms();
-    tokio::time::sleep(cluster.config().retention + EXPIRY_DELAY_MAX).await;
+    tokio::time::sleep(cluster.config().retention + retention::spread(cluster) + EXPIRY_DELAY_MAX)
+        .await;
     began_ms
 }
 
@@ -127,7 +129,10 @@ async fn compare(
                 return Err(problem.reason);
             }
             let found: BTreeSet<Key> = answer.keys.into_iter().collect();
-            let retained_ms = cluster.world().now_ms() - millis(cluster.config().retention);
+            // `retention` checks which clocks may count.
+            let lead_ms = retention::leads_ms(cluster).first().copied().unwrap_or(0);
+            let retained_ms =
+                cluster.world().now_ms() + lead_ms - millis(cluster.config().retention);
             let retained = expected.iter().filter(|(_, ended_ms)| **ended_ms > retained_ms);
             let missing = retained.map(|(key, _)| key).find(|key| !found.contains(key));
             if let Some(key) =

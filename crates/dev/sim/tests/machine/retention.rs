@@ -91,3 +91,71 @@ fn history_expires_on_time_across_crashes_and_lost_disks() {
         }));
     }
 }
+
+/// Three brokers with ended instances, and the leader of their partition.
+async fn with_history(world: &World) -> (SimCluster, Client, BTreeSet<Key>, NodeId) {
+    let config = ClusterConfig {
+        gateways: 1,
+        partitions: 1,
+        view: true,
+        retention: RETENTION,
+        ..ClusterConfig::default()
+    };
+    let cluster = SimCluster::new(world, config);
+    cluster.start_all().await.expect("it starts");
+    let client = deployed(&cluster).await;
+    let ended = end_some(&client).await;
+    let topology = cluster.broker(NodeId::broker(0)).expect("it is up").topology();
+    let leads = |it: &&skep_broker_api::BrokerStatus| {
+        it.partitions.iter().any(|it| it.role == skep_broker_api::PartitionRole::Leader)
+    };
+    let leader = topology.brokers.iter().find(leads).expect("it is led").node_id;
+    (cluster, client, ended, NodeId::broker(leader))
+}
+
+#[test]
+fn a_leader_with_a_wrong_clock_expires_nothing_early_and_delays_nothing_for_long() {
+    const MINUTE_MS: i64 = 60_000;
+    for jump_ms in [50 * MINUTE_MS, -50 * MINUTE_MS, 600_000 * MINUTE_MS, -600_000 * MINUTE_MS] {
+        check(simulate(1, Options::default(), async |world: World| {
+            let (cluster, client, old, leader) = with_history(&world).await;
+            let began = Instant::now();
+            sleep(RETENTION / 2).await;
+            cluster.clock(leader).jump(jump_ms);
+            let young = end_some(&client).await;
+            let active = client.create(1).await.expect("it is led");
+            sleep_until(began + RETENTION - Duration::from_secs(5)).await;
+            for broker in cluster.brokers() {
+                let found = instances(&cluster, broker, active).await;
+                assert!(found.is_superset(&(&old | &young)), "{jump_ms}");
+            }
+            sleep_until(began + RETENTION + Duration::from_secs(15)).await;
+            for broker in cluster.brokers() {
+                assert!(instances(&cluster, broker, active).await.is_disjoint(&old), "{jump_ms}");
+            }
+        }));
+    }
+}
+
+#[test]
+fn restarts_do_not_hold_expiry_back_and_an_idle_log_stays_idle() {
+    check(simulate(1, Options::default(), async |world: World| {
+        let (cluster, client, _, _) = with_history(&world).await;
+        let active = client.create(1).await.expect("it is led");
+        for _ in 0..5 {
+            sleep(RETENTION / 4).await;
+            cluster.brokers().into_iter().for_each(|it| cluster.crash(it, Crash::PowerLoss));
+            cluster.heal_all().await.expect("it starts");
+        }
+        sleep(RETENTION / 4).await;
+        for broker in cluster.brokers() {
+            assert_eq!(instances(&cluster, broker, active).await, [active].into());
+        }
+        // The statistics of jobs expire by the minute.
+        sleep(2 * RETENTION).await;
+        let view = cluster.view(NodeId::broker(0)).expect("it is up");
+        let before = view.expiry(1).expect("it has a rule").sequence;
+        sleep(2 * RETENTION).await;
+        assert_eq!(view.expiry(1).expect("it has a rule").sequence, before);
+    }));
+}
