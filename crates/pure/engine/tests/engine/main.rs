@@ -8,5 +8,6 @@ mod outcome_size;
 mod public_models;
 mod reads;
 mod replay;
+mod retention;
 mod smoke;
 mod values;

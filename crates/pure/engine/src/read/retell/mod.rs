@@ -178,3 +178,20 @@ impl Page {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use skep_protocol::{RetentionRecord, RetentionRule};
+
+    use super::*;
+    use crate::state::NoBacking;
+
+    #[test]
+    fn the_retention_comes_first() {
+        let record = RetentionRecord { sequence: 3, rules: vec![RetentionRule::default()] };
+        let mut retelling = Retelling::new(Arc::new(NoBacking)).unwrap();
+        retelling.state.set_retention(record.clone());
+        let page = retelling.page().unwrap().unwrap();
+        assert_eq!(page[0].payload, Payload::Retention(RetentionIntent::Updated, record));
+    }
+}
