@@ -20,7 +20,7 @@ pub enum RetentionTime {
     /// Like `Log`, but never later than this clock, and set back neither by a record nor by a restart. A jump of the
     /// clock counts only if it persists.
     Wall(Arc<dyn Clock>),
-    /// Nothing expires.
+    /// The time does not advance, so nothing more expires.
     Stopped,
 }
 

@@ -43,7 +43,7 @@ pub struct ViewConfig {
 pub type FreeBytes = Arc<dyn Fn() -> u64 + Send + Sync>;
 
 impl ViewConfig {
-    /// Retention by log time, without eviction.
+    /// Without a clock for the retention, so that it proposes no rule, and without eviction.
     #[must_use]
     pub fn new(history: impl Into<History>, location: &DatabaseLocation) -> Self {
         let free_bytes: FreeBytes = match location {
@@ -58,7 +58,7 @@ impl ViewConfig {
             history: history.into(),
             variable_history: VariableHistory::default(),
             audit_retention: crate::limits::AUDIT_RETENTION_DEFAULT,
-            time: RetentionTime::Log,
+            time: RetentionTime::Stopped,
             forgets_when_full: false,
             erases_documents: false,
             free_bytes,

@@ -284,7 +284,8 @@ async fn a_database_of_a_newer_version_is_left_alone() {
 
 /// A view at the last feature level at which it expires history by its own clock.
 fn expiring_alone(place: DatabaseLocation) -> View {
-    let view = View::new(place);
+    let config = ViewConfig::new(skep_view::History::default(), &place);
+    let view = View::keeping(place, ViewConfig { time: skep_view::RetentionTime::Log, ..config });
     view.follow_feature_level(|| FeatureLevel::V4);
     view
 }
