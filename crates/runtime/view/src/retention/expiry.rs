@@ -23,7 +23,7 @@ pub struct ExpiryStatus {
     pub current: Option<(Arc<RetentionPeriods>, i64)>,
     /// The earliest plausible time by this replica's clock, epoch milliseconds.
     pub now_ms: i64,
-    /// The retention time should advance: something would expire, or an instance has ended since the last update.
+    /// The retention time should advance: something would expire, or an instance has ended long after it.
     pub is_due: bool,
     /// This replica's clock has been set back behind the retention time, and that has lasted.
     pub is_set_back: bool,
@@ -38,15 +38,25 @@ pub(crate) struct Expiry {
     replicated: Vec<Retention>,
     /// Looks ahead of the last rule, and deletes nothing.
     probe: Option<Retention>,
-    /// An instance has ended since the last update.
+    /// An instance has ended since the last pass.
     has_ended: bool,
+    /// One has ended a step or more after the last update. The time follows, because a slow clock's ends count from it.
+    is_overtaken: bool,
     status: Option<ExpiryStatus>,
 }
 
 impl Expiry {
     pub(crate) fn new(settings: RetentionPeriods, clock: RetentionClock) -> Self {
         let local = Retention::new(settings);
-        Self { clock, local, replicated: Vec::new(), probe: None, has_ended: false, status: None }
+        Self {
+            clock,
+            local,
+            replicated: Vec::new(),
+            probe: None,
+            has_ended: false,
+            is_overtaken: false,
+            status: None,
+        }
     }
 
     /// As of the last pass; `None` below feature level 5, and while the clock has no time.
@@ -82,7 +92,9 @@ impl Expiry {
                 RetentionEvent::RootEnded { at, .. } => {
                     (earliest, self.has_ended) = (earliest.min(*at), true);
                 }
-                RetentionEvent::Updated(_) => (is_updated, self.has_ended) = (true, false),
+                RetentionEvent::Updated(_) => {
+                    (is_updated, self.has_ended, self.is_overtaken) = (true, false, false)
+                }
             }
         }
         // The scans of rules need none: what ends before their time has an origin.
@@ -117,13 +129,15 @@ impl Expiry {
         }
         let Some(now_ms) = now_ms else { return Ok(removed) };
         let (mut is_due, mut current) = (false, None);
+        let has_ended = std::mem::take(&mut self.has_ended);
         if let Some((rule, scan)) = record.rules.last().zip(self.replicated.last()) {
             let periods = scan.periods.clone();
             if now_ms.saturating_sub(rule.time_ms) >= step_ms(rule) {
                 self.probe.take_if(|it| it.periods != periods);
                 let probe = self.probe.get_or_insert_with(|| Retention::new(periods.clone()));
                 let found = probe.probe(transaction, now_ms, limits.1)?;
-                is_due = found.rows > 0 || self.has_ended;
+                self.is_overtaken |= has_ended;
+                is_due = found.rows > 0 || self.is_overtaken;
                 removed.is_more |= found.is_more;
             }
             current = Some((periods, rule.time_ms));

@@ -98,6 +98,8 @@ async fn only_rules_delete_and_the_clock_says_when_the_next_is_due() {
 
     replica.add(21, OTHER, 0, Some(7_500));
     assert!(!replica.status_at(8_000).is_due, "the rate is bounded");
+    assert!(!replica.status_at(8_001).is_due, "an idle partition stays idle");
+    replica.add(22, OTHER, 0, Some(8_001));
     assert!(replica.status_at(8_001).is_due, "the retention time follows new instances");
     assert!(replica.status_at(5_000).is_set_back);
 }
