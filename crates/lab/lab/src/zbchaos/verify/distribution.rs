@@ -137,9 +137,15 @@ pub(crate) struct LogArgs {
 impl LogArgs {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         let _quiet = Quiet::of_environment()?;
-        let before = positions(context, self.partition)?;
-        tokio::time::sleep(Duration::from_secs(self.seconds)).await;
-        let after = positions(context, self.partition)?;
+        let (mut before, mut after) = (BTreeMap::new(), positions(context, self.partition)?);
+        // One retention rule may follow the last instance by seconds. A send that is repeated shows in both periods.
+        for _ in 0..2 {
+            tokio::time::sleep(Duration::from_secs(self.seconds)).await;
+            before = std::mem::replace(&mut after, positions(context, self.partition)?);
+            if before == after {
+                break;
+            }
+        }
         if before.is_empty() || before != after {
             return Err(Failure::guided(
                 8,
