@@ -67,7 +67,9 @@ pub use request::{
     DocumentReference, FileQuery, Found, Placed, Problem, ProblemKind, Restricted, SearchQuery,
     SourceState, StatisticQuery, ViewQuery, ViewRequest, ViewResponse,
 };
-pub use retention::{History, clock::RetentionTime};
+pub use retention::{
+    History, clock::RetentionTime, expiry::ExpiryStatus, periods::RetentionPeriods,
+};
 pub use schema::coverage::{Coverage, Durable, Gap, Inventory};
 pub use statistic::{Group, Statistic};
 pub use view::completeness::{Completeness, MissingHistory};

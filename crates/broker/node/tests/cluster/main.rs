@@ -28,4 +28,5 @@ mod replicated;
 mod requests;
 mod restarts;
 mod restore;
+mod retention;
 mod support;

@@ -43,6 +43,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("change_log", include_str!("change_log.sql")),
     ("variable_block", include_str!("blocks.sql")),
     ("erasure", include_str!("erasure.sql")),
+    ("retention", include_str!("retention.sql")),
 ];
 
 /// The tables that only a database of [`PACKED_VERSION`] is sure to have. Below it they are empty, or missing.

@@ -6,6 +6,7 @@ pub(crate) mod erasure;
 mod lifecycle;
 mod pacer;
 pub(crate) mod peers;
+mod retention;
 
 use std::collections::BTreeMap;
 use std::fmt;
