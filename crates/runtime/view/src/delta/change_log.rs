@@ -23,7 +23,7 @@ pub(super) enum List {
     Minutes = 0,
     /// The keys of changed rows outside the range of new ones.
     Changed = 1,
-    /// Earlier instances that ended, and batch operations. They may expire before a replica learns that they did.
+    /// Instances and batch operations that ended. They may expire before a replica learns that they did.
     Ended = 2,
     DeletedInstances = 3,
     DeletedEvaluations = 4,
@@ -102,8 +102,7 @@ impl Segment {
     fn append(&mut self, batch: &Batch, position: u64) {
         let (low, high) = (self.high, own_keys(batch).fold(self.high, Key::max));
         let is_listed = |key: &Key| *key <= low || *key > high;
-        let instances = batch.process_instances.range(0..).take_while(|(key, _)| **key <= low);
-        let instances = instances.filter(|(_, row)| row.ended.is_some());
+        let instances = batch.process_instances.range(0..).filter(|(_, row)| row.ended.is_some());
         let operations = batch.batch_operations.iter().filter(|(_, row)| row.ended.is_some());
         let lists: [BTreeSet<u64>; LISTS] = [
             batch.counters.minutes().map(|it| it.max(0).cast_unsigned()).collect(),
@@ -135,8 +134,8 @@ impl Segment {
         if list == List::Minutes as usize { self.minute } else { low }
     }
 
-    /// Adds its entries that end after a position. `None` if it is malformed.
-    fn add_to(&self, changes: &mut Changes, since: u64) -> Option<()> {
+    /// Adds its entries that end after `since`. `None` if it is malformed.
+    fn add_to(&self, changes: &mut Changes, since: u64, newest: u64) -> Option<()> {
         let (mut bytes, mut position, mut high) = (&self.entries[..], self.after, self.low);
         while !bytes.is_empty() {
             let (after, low) = (position, high);
@@ -155,7 +154,12 @@ impl Segment {
                     item = item.wrapping_add_signed(varint::unzigzag(varint::read(&mut bytes)?));
                     let is_new = number == List::Changed as usize
                         && changes.new.is_some_and(|(first, last)| (first..=last).contains(&item));
-                    if is_wanted && !is_new {
+                    // The receiver cannot have seen it running.
+                    let is_unseen = number == List::Ended as usize
+                        && after >= newest
+                        && low < item
+                        && item <= high;
+                    if is_wanted && !is_new && !is_unseen {
                         changes.lists[number].insert(item);
                     }
                 }
@@ -215,7 +219,12 @@ pub(super) struct Changes {
 }
 
 impl Changes {
-    pub(super) fn since(connection: &Connection, since: u64) -> rusqlite::Result<Self> {
+    /// The changes for a receiver that has no row from after the position `newest`.
+    pub(super) fn since(
+        connection: &Connection,
+        since: u64,
+        newest: u64,
+    ) -> rusqlite::Result<Self> {
         let mut select =
             connection.prepare("SELECT * FROM change_log WHERE last > ? ORDER BY last")?;
         let (mut changes, mut spans) = (Self::default(), Vec::new());
@@ -223,7 +232,7 @@ impl Changes {
             let segment = segment?;
             // A malformed row is a hole.
             spans.extend(
-                segment.add_to(&mut changes, since).map(|()| (segment.after, segment.last)),
+                segment.add_to(&mut changes, since, newest).map(|()| (segment.after, segment.last)),
             );
         }
         spans.sort_unstable();

@@ -33,7 +33,8 @@ pub(super) enum Sink {
     TaskValue,
     Recording,
     Purge,
-    Expired,
+    Retention,
+    Ended,
     DeletedInstance,
     DeletedEvaluation,
     DeletedDefinition,
@@ -72,8 +73,6 @@ const fn query(sink: Sink, keys: Keys, sql: &'static str) -> Declared {
 /// A query gets the first key of a range as `?1`, the last as `?2`, and the receiver's position as `?3`. The ranges of the
 /// lists of deletions have one key each.
 const KEY: &str = "SELECT ?1";
-
-const EXPIRED: &str = "SELECT ?1 WHERE ?1 NOT IN (SELECT key FROM process_instance) AND ?1 NOT IN (SELECT key FROM batch_operation)";
 
 const DELETED_DEFINITIONS: &str =
     "SELECT key FROM deleted_definition WHERE key BETWEEN ?1 AND ?2 ORDER BY key";
@@ -128,7 +127,11 @@ const SECTIONS: &[Declared] = &[
     query(Sink::DeletedInstance, Keys::Listed(List::DeletedInstances), KEY),
     query(Sink::DeletedEvaluation, Keys::Listed(List::DeletedEvaluations), KEY),
     query(Sink::DeletedDefinition, Keys::All, DELETED_DEFINITIONS),
-    query(Sink::Expired, Keys::Listed(List::Ended), EXPIRED),
+    query(Sink::Ended, Keys::Listed(List::Ended), KEY),
+    Declared { keys: Keys::All, sink: Sink::Retention, ..table("retention", "id") },
+    // A replayed deletion has passed on the end of a root that may have been outdated here.
+    Declared { owner: Some("key"), ..table("retention_origin", "root") },
+    Declared { owner: Some("key"), ..table("retention_origin", "key") },
     Declared {
         keys: Keys::Positions,
         sink: Sink::Upsert("excluded.after < after"),
@@ -163,6 +166,7 @@ impl Section {
             Sink::TaskValue => {
                 named(&["instance", "index", "is_shadowed", "variable", "scope", "name", "value"])
             }
+            Sink::Retention => named(&["record"]),
             Sink::Recording => named(&["by_model", "since"]),
             _ => {
                 let sql = "SELECT name FROM pragma_table_info(?) ORDER BY name";

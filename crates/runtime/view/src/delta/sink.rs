@@ -125,6 +125,7 @@ impl Receiver {
             after: progress.after,
             done: progress.done,
             done_position: progress.position,
+            newest: progress.newest.max(progress.after),
             ..DeltaQuery::default()
         }
     }

@@ -1,6 +1,7 @@
 //! The source of a transfer: reads chunks of rows from one snapshot. A query has all of the receiver's progress.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use rusqlite::Connection;
 
@@ -20,7 +21,8 @@ pub(crate) struct Source {
     connection: Connection,
     layout: Layout,
     pub(crate) state: SourceState,
-    changes: BTreeMap<u64, Changes>,
+    /// By the arguments of [`Changes::since`].
+    changes: BTreeMap<(u64, u64), Changes>,
 }
 
 /// The rows that changed after a position.
@@ -89,13 +91,14 @@ impl Source {
         let resumed =
             if query.is_merge { query.after } else { query.done_position.max(query.after) };
         for since in [query.after, resumed] {
-            if !self.changes.contains_key(&since) {
-                self.changes.insert(since, Changes::since(&self.connection, since)?);
-            }
+            let changes = match self.changes.entry((since, query.newest)) {
+                Entry::Occupied(it) => it.into_mut(),
+                Entry::Vacant(it) => {
+                    it.insert(Changes::since(&self.connection, since, query.newest)?)
+                }
+            };
             let has_gap = !query.is_merge && source.coverage.gaps.iter().any(|it| it.last > since);
-            if has_gap
-                || (self.changes[&since].covered_to < source.position && !query.accepts_holes)
-            {
+            if has_gap || (changes.covered_to < source.position && !query.accepts_holes) {
                 return Err(ViewError::NoChanges { after: since });
             }
         }
@@ -124,7 +127,7 @@ impl Source {
             for (since, from, end) in
                 [(resumed, from, split), (query.after, from.max(split), KEY_MAX + 1)]
             {
-                let changes = &self.changes[&since];
+                let changes = &self.changes[&(since, query.newest)];
                 let is_purged = !query.is_merge && changes.purged_after.is_some();
                 let selection =
                     Selection { since: (!query.is_merge && !is_purged).then_some(since), changes };

@@ -81,9 +81,12 @@ pub(crate) fn run(
     if version == schema::PACKED_VERSION {
         target.start_packing()?;
     }
+    // Damage can keep a file of an earlier release from getting those tables, and this column with them.
+    let has_retention = columns(&source, "place")?.iter().any(|it| it == "clock_lag");
     let mut lossy_tables = Vec::new();
     for (table, has_rowid) in target.transact(|it| tables(it))? {
-        let is_unused = !target.packs_rows() && schema::PACKED_VERSION_TABLES.contains(&&*table);
+        let is_unused = (!target.packs_rows() && schema::PACKED_VERSION_TABLES.contains(&&*table))
+            || (!has_retention && table.starts_with("retention"));
         if !is_unused && !copy_table(&source, &target, &table, has_rowid)? {
             lossy_tables.push(table);
         }

@@ -75,6 +75,8 @@ skep_protocol::messages! {
         pub done_position: u64 = 7,
         /// The source's change log need not reach back to `after`.
         pub accepts_holes: bool = 8,
+        /// The receiver has no row from a later position.
+        pub newest: u64 = 9,
     }
 
     /// The snapshot that a delta is read from.

@@ -23,9 +23,6 @@ use crate::entity::sql::tenant_of;
 use crate::limits::{HISTORY_DEFAULT, RETENTION_RESCAN_MS};
 use crate::schema::MINUTE_MS;
 
-#[cfg_attr(not(test), expect(unused_imports, reason = "for the transfer of history"))]
-pub(crate) use rules::oldest_kept_ms;
-
 fn millis(duration: Duration) -> i64 {
     i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
 }

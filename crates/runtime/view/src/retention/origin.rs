@@ -30,7 +30,7 @@ pub(super) fn settle(transaction: &Transaction<'_>) -> rusqlite::Result<usize> {
 
 fn settle_range(transaction: &Transaction<'_>, roots: (Key, Key)) -> rusqlite::Result<usize> {
     let mut update = transaction.prepare_cached(
-        "UPDATE retention_origin AS o SET
+        "UPDATE retention_origin AS o INDEXED BY retention_origin_pending SET
            definition = coalesce((SELECT definition FROM process_instance WHERE key = o.root), definition),
            ended = coalesce((SELECT ended FROM retention_origin WHERE key = o.root),
              (SELECT max(ended) FROM process_instance WHERE key IN (o.root, o.key)))

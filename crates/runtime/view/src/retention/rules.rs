@@ -3,7 +3,7 @@
 use prost::Message;
 use rusqlite::types::Type;
 use rusqlite::{Connection, OptionalExtension, Transaction};
-use skep_protocol::{RetentionRecord, RetentionRule};
+use skep_protocol::RetentionRecord;
 
 use super::origin;
 use crate::batch::RetentionEvent;
@@ -44,17 +44,4 @@ pub(crate) fn write(
         }
     }
     Ok(())
-}
-
-/// The time before which every ended instance without a caller has expired, with those that it called; `None` before the
-/// first rule. Only this database's rows of `retention_origin` are considered.
-#[cfg_attr(not(test), expect(dead_code, reason = "for the transfer of history"))]
-pub(crate) fn oldest_kept_ms(connection: &Connection) -> rusqlite::Result<Option<i64>> {
-    let Some(cutoff) = load(connection)?.rules.iter().map(RetentionRule::oldest_kept_ms).max()
-    else {
-        return Ok(None);
-    };
-    let sql = "SELECT min(?1, coalesce(min(i.ended), ?1)) FROM retention_origin o JOIN process_instance i USING (key)
-               WHERE coalesce(o.ended >= ?1, 1)";
-    connection.query_row(sql, [cutoff], |row| row.get(0))
 }

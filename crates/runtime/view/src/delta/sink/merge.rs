@@ -19,7 +19,7 @@ pub(super) struct Merge(Changes);
 
 impl Merge {
     pub(super) fn new(connection: &Connection, source: &Coverage) -> rusqlite::Result<Self> {
-        let changes = source.gaps.first().map(|gap| Changes::since(connection, gap.after));
+        let changes = source.gaps.first().map(|gap| Changes::since(connection, gap.after, 0));
         Ok(Self(changes.transpose()?.unwrap_or_default()))
     }
 

@@ -1,12 +1,13 @@
 //! Writes received rows. Those of tables with derived data become a batch, so that the code which stores the log derives it.
 
+use prost::Message;
 use rusqlite::types::{FromSql, ToSqlOutput, ValueRef};
 use rusqlite::{OptionalExtension, Params, Transaction};
 use skep_bpmn::job_types::USER_TASK;
-use skep_protocol::Key;
+use skep_protocol::{Key, RetentionRecord};
 
-use crate::batch::Batch;
 use crate::batch::variables::Identity;
+use crate::batch::{Batch, RetentionEvent};
 use crate::delta::sections::{Section, Sink};
 use crate::entity::{Incident, Job};
 use crate::packed::VARIABLES;
@@ -65,7 +66,13 @@ pub(super) fn write(
                 }
             }
             Sink::Purge => batch.is_purge = true,
-            Sink::Expired => expire(transaction, key)?,
+            Sink::Retention => {
+                let record = RetentionRecord::decode(columns[0].as_blob()?);
+                batch.retention.push(RetentionEvent::Updated(
+                    record.map_err(|_| rusqlite::Error::InvalidQuery)?,
+                ));
+            }
+            Sink::Ended => remove_if_expired(transaction, key)?,
             Sink::DeletedInstance => _ = batch.deleted.insert(key),
             Sink::DeletedEvaluation => batch.deleted_evaluations.push(key),
             Sink::DeletedDefinition => {
@@ -152,15 +159,24 @@ fn task_value(transaction: &Transaction<'_>, row: Values<'_>) -> rusqlite::Resul
     transaction.prepare_cached(sql)?.execute(bound(&[id, task])).map(drop)
 }
 
-/// Removes an instance or a batch operation that is open here, and has ended and expired at the source.
-fn expire(transaction: &Transaction<'_>, key: Key) -> rusqlite::Result<()> {
-    let sql = "SELECT 1 FROM process_instance WHERE key = ? AND ended IS NULL";
-    if transaction.prepare_cached(sql)?.exists([key])? {
+/// Removes an instance or a batch operation that has ended, if no source has sent it so: it had expired there. A resumed
+/// transfer may have got the rest of its rows from a source that was slower to expire them.
+fn remove_if_expired(transaction: &Transaction<'_>, key: Key) -> rusqlite::Result<()> {
+    let mut has_ended = transaction.prepare_cached(
+        "SELECT 1 FROM process_instance WHERE key = ?1 AND ended IS NOT NULL
+         UNION ALL SELECT 1 FROM batch_operation WHERE key = ?1 AND ended IS NOT NULL",
+    )?;
+    if has_ended.exists([key])? {
+        return Ok(());
+    }
+    for sql in
+        ["DELETE FROM batch_operation WHERE key = ?", "DELETE FROM batch_item WHERE operation = ?"]
+    {
+        transaction.prepare_cached(sql)?.execute([key])?;
+    }
+    if transaction.prepare_cached("SELECT 1 FROM process_instance WHERE key = ?")?.exists([key])? {
         return deletion::doom(transaction, key);
     }
-    let sql = "DELETE FROM batch_operation WHERE key = ? AND ended IS NULL";
-    if transaction.prepare_cached(sql)?.execute([key])? > 0 {
-        transaction.execute("DELETE FROM batch_item WHERE operation = ?", [key])?;
-    }
-    Ok(())
+    // It may have been deleted instead, which spares the instances that it called.
+    transaction.prepare_cached("INSERT OR IGNORE INTO doomed VALUES (?)")?.execute([key]).map(drop)
 }

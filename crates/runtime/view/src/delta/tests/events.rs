@@ -5,13 +5,13 @@ use rand::{Rng, SeedableRng};
 use skep_bpmn::job_types::USER_TASK;
 use skep_protocol::{
     AgentHistoryIntent, AgentHistoryRecord, AgentInstanceIntent, AgentInstanceRecord, ElementType,
-    Key, Payload,
+    Key, Payload, RetentionRecord,
 };
 
 use crate::batch::counters::UsageKind;
 use crate::batch::steps::{Command, Step};
 use crate::batch::variables::Identity;
-use crate::batch::{AgentEvent, Batch, ClosedStart, Element, EndedTask};
+use crate::batch::{AgentEvent, Batch, ClosedStart, Element, EndedTask, RetentionEvent};
 use crate::entity::state::StepKind;
 use crate::entity::{
     BatchItem, DecisionInstance, ElementInstance, Incident, Job, MessageSubscription,
@@ -90,7 +90,8 @@ impl Events {
                     let index = self.random.random_range(0..self.running.len());
                     match choice {
                         7..=10 => self.end(index),
-                        11..=14 => self.update(self.running[index]),
+                        11 => self.call(self.running[index]),
+                        12..=14 => self.update(self.running[index]),
                         _ => self.complete_task(self.running[index]),
                     }
                 }
@@ -112,7 +113,8 @@ impl Events {
     pub(super) fn purge(&mut self) {
         (self.running, self.operation) = Default::default();
         self.push(|batch, now| {
-            *batch = Batch { is_purge: true, times: now.zip(now), ..Batch::default() }
+            let retention = std::mem::take(&mut batch.retention);
+            *batch = Batch { is_purge: true, times: now.zip(now), retention, ..Batch::default() }
         });
         self.deploy();
     }
@@ -124,6 +126,10 @@ impl Events {
         self.push(move |batch, now| {
             let row = batch.process_definitions.entry(key).or_default();
             (row.id, row.resource, row.state) = (Some("order".into()), Some(vec![0, 255]), Some(0));
+            batch.retention.push(RetentionEvent::Updated(RetentionRecord {
+                sequence: key,
+                rules: Vec::new(),
+            }));
             batch.set_tenant(key, if key % 20 == 0 { "red" } else { "" });
             batch
                 .elements
@@ -276,6 +282,28 @@ impl Events {
                 (instance, position),
                 Command { row, time: now.unwrap(), definition, ..Command::default() },
             );
+        });
+    }
+
+    /// Calls an instance that ends at once.
+    fn call(&mut self, Running { instance, definition, .. }: Running) {
+        let (key, parent, definition) = (self.keys(), Some(instance), Some(definition));
+        self.push(move |batch, now| {
+            *batch.process_instances.row(key) = ProcessInstance {
+                definition,
+                parent,
+                started: now,
+                ended: now,
+                ..Default::default()
+            };
+            let (instance, kind) = (Some(key), Some(ElementType::StartEvent as i32));
+            *batch.element_instances.row(key + 1) = ElementInstance {
+                instance,
+                kind,
+                scope: instance,
+                ended: now,
+                ..Default::default()
+            };
         });
     }
 

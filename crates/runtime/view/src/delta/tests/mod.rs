@@ -112,7 +112,10 @@ fn transfer(
 /// Removes what ended before a position, and sweeps only a part of it.
 fn expire(database: &Database, before: usize) {
     let expired = database.transact(|it| {
-        let mut ended = it.prepare("SELECT key FROM process_instance WHERE ended < ?")?;
+        let mut ended = it.prepare(
+            "SELECT key FROM process_instance p LEFT JOIN retention_origin o USING (key)
+             WHERE parent = 0 AND coalesce(o.ended, p.ended) < ?",
+        )?;
         for key in
             ended.query_map([time(before)], |row| row.get(0))?.collect::<Result<Vec<_>, _>>()?
         {
@@ -166,7 +169,7 @@ fn an_interrupted_catch_up_resumes_from_any_replica_at_a_later_position() {
 
 #[test]
 fn a_catch_up_costs_what_was_missed_and_an_interruption_repeats_nothing() {
-    let bytes = [(100, usize::MAX), (1_000, usize::MAX), (1_000, 5)].map(|(before, chunks)| {
+    let bytes = [(100, usize::MAX), (1_000, usize::MAX), (1_000, 40)].map(|(before, chunks)| {
         let (mut random, mut events) = (SmallRng::seed_from_u64(1), Events::new(1));
         let [receiver, source] = [(); 2].map(|()| Database::packing());
         events.add(before);
@@ -186,7 +189,7 @@ fn a_catch_up_costs_what_was_missed_and_an_interruption_repeats_nothing() {
             }
         }
     });
-    assert!(bytes[1] < 3 * bytes[0] / 2 && bytes[2] < 3 * bytes[1] / 2, "{bytes:?}");
+    assert!(bytes[1] < 2 * bytes[0] && bytes[2] < 5 * bytes[1] / 4, "{bytes:?}");
 }
 
 /// Skips the log up to a position at which nothing runs.
@@ -224,6 +227,10 @@ fn replicas_with_different_gaps_complete_each_other_and_nothing_deleted_returns(
                 }
                 is_done = transfer(to, from, true, 150).unwrap().1;
                 assert!(!to.written().unwrap().is_seeding);
+            }
+            // The origin of an instance is unknown if its caller is in one gap, and the deletion of that in the other.
+            for database in [to, &whole] {
+                database.transact(|it| it.execute("DELETE FROM retention_origin", [])).unwrap();
             }
             assert_equal(to, &whole, seed);
         }

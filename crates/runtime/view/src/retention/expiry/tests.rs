@@ -7,7 +7,6 @@ use crate::batch::Watermark;
 use crate::database::Database;
 use crate::entity::ProcessInstance;
 use crate::retention::clock::RetentionTime;
-use crate::retention::oldest_kept_ms;
 
 const ORDER: Key = 1;
 const OTHER: Key = 2;
@@ -68,10 +67,6 @@ impl Replica {
         self.left();
         self.expiry.status().unwrap()
     }
-
-    fn oldest_kept_ms(&self) -> Option<i64> {
-        self.database.transact(|it| oldest_kept_ms(it)).unwrap()
-    }
 }
 
 fn rule(time_ms: i64, default_ms: i64, order_ms: i64) -> RetentionRule {
@@ -86,7 +81,7 @@ async fn only_rules_delete_and_the_clock_says_when_the_next_is_due() {
     (10..20).for_each(|key| replica.add(key, OTHER, 0, Some(1_000)));
     replica.add(20, ORDER, 0, Some(2_000));
     assert!(replica.status_at(900_000).current.is_none());
-    assert_eq!((replica.left().len(), replica.oldest_kept_ms()), (11, None));
+    assert_eq!(replica.left().len(), 11);
 
     replica.update(&[rule(3_000, 50_000, 5_000)]);
     assert!(!replica.status_at(7_000).is_due);
@@ -116,7 +111,7 @@ fn a_replica_that_skips_a_short_period_deletes_the_same() {
             assert_eq!(replica.left(), [11]);
         }
         replica.update(&[short.clone(), long.clone()]);
-        assert_eq!((replica.left(), replica.oldest_kept_ms()), (vec![11], Some(90)));
+        assert_eq!(replica.left(), [11]);
     }
 }
 
@@ -126,7 +121,7 @@ fn an_end_that_a_slow_clock_has_stamped_counts_from_the_retention_time() {
     replica.update(&[rule(1_000, 50, 50)]);
     replica.add(10, OTHER, 0, Some(5));
     replica.update(&[rule(1_050, 50, 50)]);
-    assert_eq!((replica.left(), replica.oldest_kept_ms()), (vec![10], Some(5)));
+    assert_eq!(replica.left(), [10]);
     replica.update(&[rule(1_051, 50, 50)]);
     assert_eq!(replica.left(), [0; 0]);
 
@@ -187,5 +182,5 @@ fn the_rules_survive_a_purge() {
     let mut replica = Replica::new();
     replica.update(&[rule(100, 10, 10)]);
     replica.write(&Batch { is_purge: true, ..Batch::default() });
-    assert_eq!(replica.oldest_kept_ms(), Some(90));
+    assert_eq!(replica.database.transact(|it| rules::load(it)).unwrap().rules, [rule(100, 10, 10)]);
 }
