@@ -146,6 +146,8 @@ fn administer(world: &mut World, argument: usize) {
     import(world, argument);
     import_others(world, argument);
     send(world, Payload::Audit(AuditIntent::Record, Box::default()));
+    let retention = RetentionRecord { sequence: 1, rules: vec![RetentionRule::default()] };
+    send(world, Payload::Retention(RetentionIntent::Update, retention));
     send(world, Payload::Purge(PurgeIntent::Status, PurgeRecord::default()));
 }
 
