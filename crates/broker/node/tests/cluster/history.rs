@@ -175,7 +175,12 @@ async fn a_replica_that_lost_its_view_gets_the_history_from_another_one() {
             if read.first().is_none_or(|entry| entry.index > 0) {
                 break;
             }
-            ended.extend(cluster.work(30).await);
+            for _ in 0..3 {
+                ended.extend(cluster.work(30).await);
+                let brokers: Vec<_> =
+                    cluster.brokers.iter().map(|it| (&it.node, &it.view)).collect();
+                flush_views(&brokers, PARTITION).await;
+            }
         }
     };
     tokio::time::timeout(TIMEOUT, forgetting).await.expect("the log alone does not have it");

@@ -68,6 +68,7 @@ struct Cluster {
     peers: BTreeMap<u32, String>,
     gateway: RunningNode,
     brokers: BTreeMap<u32, RunningNode>,
+    views: BTreeMap<u32, View>,
     exporter: Exporter,
 }
 
@@ -77,7 +78,8 @@ impl Cluster {
         let gateway = start_gateway(&peers[&0]).await;
         let exporter = Exporter { is_up: watch::Sender::new(true), keys: Arc::default() };
         let folder = tempfile::tempdir().unwrap();
-        let mut cluster = Self { folder, peers, gateway, brokers: BTreeMap::new(), exporter };
+        let (brokers, views) = (BTreeMap::new(), BTreeMap::new());
+        let mut cluster = Self { folder, peers, gateway, brokers, views, exporter };
         let reader = cluster.start_broker(0).await;
         for id in 1..size {
             cluster.start_broker(id).await;
@@ -99,13 +101,15 @@ impl Cluster {
     /// Returns a reader of its log.
     async fn start_broker(&mut self, id: u32) -> Noting {
         let reader = Noting::on(RunsOn::Replicas);
+        let view = View::new(DatabaseLocation::Folder(self.data(id).join(VIEW_FOLDER)));
+        self.views.insert(id, view.clone());
         let config = BrokerConfig {
             partitions: 1,
             data: DataLocation::Folder(self.data(id)),
             journal_segment_bytes: 1024 * 1024,
             checkpoint_log_bytes: 5_000,
             readers: vec![Arc::new(reader.clone()), Arc::new(self.exporter.clone())],
-            view: Some(View::new(DatabaseLocation::Folder(self.data(id).join(VIEW_FOLDER)))),
+            view: Some(view),
             ..config(id, &self.peers, u32::try_from(self.peers.len()).unwrap())
         };
         self.brokers.insert(id, RunningNode::start(config, Environment::system()).await.unwrap());
@@ -135,12 +139,17 @@ impl Cluster {
 
     /// Works, and replaces a disk, until the others have compacted their logs.
     async fn replace_by_snapshot(&mut self, id: u32) -> Vec<Key> {
-        let (mut ended, deadline) = (self.work().await, tokio::time::Instant::now() + TIMEOUT);
-        while !self.replace_disk(id).await {
+        let (mut ended, deadline) = (Vec::new(), tokio::time::Instant::now() + TIMEOUT);
+        loop {
+            // A checkpoint compacts the log that the views had confirmed before it.
+            for _ in 0..3 {
+                ended.extend(self.work().await);
+            }
+            if self.replace_disk(id).await {
+                return ended;
+            }
             assert!(tokio::time::Instant::now() < deadline, "broker {id} gets no snapshot");
-            ended.extend(self.work().await);
         }
-        ended
     }
 
     async fn work(&self) -> Vec<Key> {
@@ -149,6 +158,8 @@ impl Cluster {
             created.push(instance_of(create(&self.gateway, PARTITION).await.unwrap()));
         }
         complete_all(&self.gateway, PARTITION, &created).await;
+        let brokers: Vec<_> = self.brokers.iter().map(|(id, it)| (it, &self.views[id])).collect();
+        flush_views(&brokers, PARTITION).await;
         for broker in self.brokers.values() {
             broker.control_replicas(ReplicaControl::TakeSnapshot).unwrap();
         }

@@ -15,7 +15,7 @@ use skep_protocol::{
     Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord, Key, NO_KEY,
     Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord, ResourceRecord, key,
 };
-use skep_view::{DatabaseLocation, VIEW_FOLDER, View};
+use skep_view::{DatabaseLocation, VIEW_FOLDER, View, ViewQuery, ViewRequest};
 
 /// Long enough for a loaded machine; nothing here waits for it to pass.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
@@ -297,5 +297,21 @@ pub(crate) async fn complete_all(node: &RunningNode, partition: u32, instances: 
             let completed = complete(node, job.key).await.unwrap();
             assert!(matches!(completed, Response::Accepted { .. }), "{completed:?}");
         }
+    }
+}
+
+/// Waits until each view has the partition's log on disk, which it otherwise has within seconds. Until then the log is kept.
+pub(crate) async fn flush_views(brokers: &[(&RunningNode, &View)], partition: u32) {
+    let mut position = 0;
+    for (node, _) in brokers {
+        position = position.max(node.inspect(partition).await.map_or(0, |it| it.position));
+    }
+    for (_, view) in brokers {
+        let durable = async || {
+            view.request_flush(partition);
+            let request = ViewRequest { position, question: Some(ViewQuery::Inventory(())) };
+            view.ask(partition, request, 0, Duration::from_millis(100)).await.inventory?.durable
+        };
+        eventually(durable, |it| it.is_some_and(|it| it.position >= position)).await;
     }
 }
