@@ -171,9 +171,12 @@ impl Receiver {
             }
             (None, Some(_)) => merge::finish(transaction, source)?,
             (None, None) => {
-                let sql =
-                    "UPDATE place SET time = ?, since = coalesce(since, ?), steps_position = ?";
-                transaction.execute(sql, (source.time_ms, source.since_ms, source.position))?;
+                // Expiry on the source has advanced its `since`. So has a gap, which this database may not have.
+                let sql = "UPDATE place SET time = ?1, steps_position = ?3,
+                    since = coalesce(iif(?4, max(since, ?2), since), since, ?2)";
+                let has_no_gap = source.coverage.gaps.is_empty();
+                transaction
+                    .execute(sql, (source.time_ms, source.since_ms, source.position, has_no_gap))?;
                 let SourceState { next_entry, position, .. } = *source;
                 (self.written, entry_after) =
                     (Watermark { next_entry, position, is_seeding: false }, source.entry_after);

@@ -64,12 +64,18 @@ fn differing<'a>(
     let mut select = transaction.prepare_cached(&section.select)?;
     let mut stored = select.query([get::<Key>(first[0])?, get(last[0])?])?;
     let (mut rows, mut runs, mut run) = (rows.iter().copied().peekable(), Vec::new(), Vec::new());
+    // Seeding dates a job back to its creation.
+    let updated = section.columns.iter().position(|it| it == "updated").map(|index| index + 1);
     while let Some(stored) = stored.next()? {
         let key: i64 = stored.get(0)?;
         while let Some(row) = rows.next_if(|row| row[0].as_i64().is_ok_and(|it| it <= key)) {
             let is_stored =
                 row.iter().enumerate().all(|(index, it)| stored.get_ref(index) == Ok(*it));
-            run.extend((!is_stored).then_some(row));
+            let is_older = match updated.filter(|_| row[0].as_i64() == Ok(key)) {
+                Some(index) => get::<Option<i64>>(row[index])? < stored.get(index)?,
+                None => false,
+            };
+            run.extend((!is_stored && !is_older).then_some(row));
         }
         if section.sink == Sink::Variable && !run.is_empty() {
             runs.push(std::mem::take(&mut run));

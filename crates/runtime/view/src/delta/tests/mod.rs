@@ -283,3 +283,15 @@ fn a_source_refuses_a_catch_up_across_a_hole_in_its_change_log() {
         assert!(transfer(&late, &source, false, usize::MAX).unwrap().1);
     }
 }
+
+#[test]
+fn a_catch_up_reports_the_expiry_that_it_has_missed() {
+    let (mut random, mut events) = (SmallRng::seed_from_u64(1), Events::new(1));
+    let [receiver, source] = [(); 2].map(|()| Database::packing());
+    events.add(60);
+    read(&receiver, &events, 10, &mut random);
+    read(&source, &events, events.all.len(), &mut random);
+    source.transact(|it| it.execute("UPDATE place SET since = ?", [time(40)])).unwrap();
+    transfer(&receiver, &source, false, usize::MAX).unwrap();
+    assert_eq!(receiver.since().unwrap(), Some(time(40)));
+}
