@@ -67,6 +67,8 @@ pub struct BrokerConfig {
     pub readers: Readers,
     /// The searchable view, which is a log reader too.
     pub view: Option<View>,
+    /// Other brokers may have a view although this one has none, so it keeps its log for them.
+    pub peers_may_have_views: bool,
 }
 
 impl Default for BrokerConfig {
@@ -96,6 +98,7 @@ impl Default for BrokerConfig {
             state: None,
             readers: Readers::new(),
             view: None,
+            peers_may_have_views: false,
         }
     }
 }

@@ -209,6 +209,8 @@ impl SimCluster {
                         Arc::new(WhileAlive { life: life.clone(), inner }) as Arc<dyn Reader>
                     })
                     .collect(),
+                // Either all brokers have a view or none has.
+                peers_may_have_views: false,
                 view: config.view.then(|| node.view.mount(node.disk.clone(), retention)),
                 runaway: skep_engine::limits::RunawayLimits::default(),
                 business_id_uniqueness: None,

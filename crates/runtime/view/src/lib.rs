@@ -60,6 +60,7 @@ pub use entity::{Access, Entity, Values, trace};
 pub use error::{ErasureError, ViewError};
 pub use files::settings::{limit_cache_memory, use_temporary_folder};
 pub use files::{VIEW_FOLDER, database_name, snapshot::Snapshot};
+pub use indexer::witness::Witness;
 pub use partition::report::{Phase, Progress, Report};
 pub use recovery::restored::{HistoryReplay, RestoredHistory, adopt_restored, stopped_snapshot};
 pub use request::{

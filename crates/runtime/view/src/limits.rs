@@ -66,6 +66,9 @@ pub(crate) const VALUE_REMEMBERED_BYTES_MIN: usize = 256;
 /// Interval between acknowledgements to the log. Each makes the database durable, which costs an fsync.
 pub(crate) const ACKNOWLEDGE_PAUSE: Duration = Duration::from_secs(5);
 
+/// Interval at which a broker without a view asks the other views how much of the log they still need.
+pub(crate) const WITNESS_PAUSE: Duration = Duration::from_secs(1);
+
 /// Rows that a search scans in sort order before it falls back to collecting and sorting all matches: tens of milliseconds.
 /// Tests have few rows.
 pub(crate) const ROWS_SCANNED_MAX: usize = if cfg!(test) { 10 } else { 10_000 };

@@ -425,6 +425,7 @@ fn broker_config(
         backups,
         allows_purge: config.allows_purge,
         readers,
+        peers_may_have_views: true,
         view: config.has_view.then(|| {
             let keeping = ViewConfig {
                 time: match (config.virtual_time, config.is_history_set) {

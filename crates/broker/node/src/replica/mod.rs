@@ -100,7 +100,7 @@ pub(crate) struct Replicas {
 
 impl Replicas {
     /// Starts the checkpoint writer, and returns its thread.
-    pub(crate) fn new(parts: ReplicasParts) -> Result<(Self, Dedicated), BrokerError> {
+    pub(crate) fn new(mut parts: ReplicasParts) -> Result<(Self, Dedicated), BrokerError> {
         // The queue never fills: a partition has at most one job of each kind.
         let (writer, jobs) = mpsc::channel(4 * PARTITIONS_MAX as usize);
         let journal = parts.data.journal.clone();
@@ -118,6 +118,10 @@ impl Replicas {
             if let Some(cluster) = &parts.cluster {
                 view.know(Arc::new(RemoteViews(cluster.clone())));
             }
+        } else if let Some(cluster) = parts.cluster.clone()
+            && parts.config.peers_may_have_views
+        {
+            parts.config.readers.push(Arc::new(skep_view::Witness(Arc::new(RemoteViews(cluster)))));
         }
         let started_ms = parts.clock.now_ms();
         Ok((Self { parts: Arc::new(parts), writer, space, started_ms }, body))

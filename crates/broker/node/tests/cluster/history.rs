@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde_json::Value;
-use skep_broker_api::{Environment, ManageRequest, Topology, TopologyChange};
+use skep_broker_api::{Environment, ManageRequest, ReplicaControl, Topology, TopologyChange};
 use skep_data_folder::DataLocation;
 use skep_feed::RunsOn;
 use skep_node::{BrokerConfig, RunningNode};
@@ -36,14 +36,16 @@ struct Cluster {
     peers: std::collections::BTreeMap<u32, String>,
     gateway: RunningNode,
     brokers: Vec<Broker>,
+    /// The broker that runs with `--view off`.
+    without_view: Option<u32>,
 }
 
 impl Cluster {
-    async fn start() -> Self {
+    async fn start(without_view: Option<u32>) -> Self {
         let peers = free_addresses(3);
         let gateway = start_gateway(&peers[&0]).await;
         let folder = tempfile::tempdir().unwrap();
-        let mut cluster = Self { folder, peers, gateway, brokers: Vec::new() };
+        let mut cluster = Self { folder, peers, gateway, brokers: Vec::new(), without_view };
         for id in 0..3 {
             let broker = cluster.start_broker(id, false).await;
             cluster.brokers.push(broker);
@@ -70,7 +72,8 @@ impl Cluster {
             journal_segment_bytes: 1024 * 1024,
             checkpoint_log_bytes: 20_000,
             readers: vec![std::sync::Arc::new(reader.clone())],
-            view: Some(view.clone()),
+            view: (self.without_view != Some(id)).then(|| view.clone()),
+            peers_may_have_views: true,
             ..config(id, &self.peers, 3)
         };
         let node = RunningNode::start(config, Environment::system()).await.unwrap();
@@ -163,7 +166,7 @@ fn damage(data: &Path) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_lost_its_view_gets_the_history_from_another_one() {
-    let mut cluster = Cluster::start().await;
+    let mut cluster = Cluster::start(None).await;
     deploy_to(&cluster.gateway).await;
     let mut ended = cluster.work(30).await;
     // The others let go of their log in time, when their views have it and there are checkpoints.
@@ -202,6 +205,33 @@ async fn a_replica_that_lost_its_view_gets_the_history_from_another_one() {
     cluster.change(TopologyChange::Join { broker: 2, partition: PARTITION, priority: 1 }).await;
     cluster.change(TopologyChange::Leave { broker: 0, partition: PARTITION }).await;
     assert_eq!(cluster.found(2).await, ended);
+    cluster.gateway.shutdown().await;
+    for broker in &cluster.brokers {
+        broker.node.shutdown().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_broker_without_a_view_keeps_the_log_that_only_one_view_has_read() {
+    let mut cluster = Cluster::start(Some(2)).await;
+    deploy_to(&cluster.gateway).await;
+    let mut ended = cluster.work(5).await;
+    assert_eq!(cluster.found(1).await, ended);
+    cluster.brokers[1].node.shutdown().await;
+    until(&cluster.gateway, |it| it.brokers.len() == 2 && it.is_led()).await;
+    for _ in 0..4 {
+        ended.extend(cluster.work(30).await);
+        cluster.brokers[2].node.control_replicas(ReplicaControl::TakeSnapshot).unwrap();
+    }
+    cluster.brokers[0].node.shutdown().await;
+    wipe(&cluster.data(0));
+    for id in [1, 0] {
+        cluster.brokers[id as usize] = cluster.start_broker(id, false).await;
+    }
+    until(&cluster.gateway, |it| it.brokers.len() == 3 && it.is_led()).await;
+    for id in [1, 0] {
+        assert_eq!(cluster.found(id).await, ended);
+    }
     cluster.gateway.shutdown().await;
     for broker in &cluster.brokers {
         broker.node.shutdown().await;

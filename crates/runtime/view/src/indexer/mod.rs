@@ -8,6 +8,7 @@ mod maintenance;
 mod quorum;
 mod reader;
 mod release;
+pub(crate) mod witness;
 
 use std::pin::Pin;
 use std::sync::Arc;

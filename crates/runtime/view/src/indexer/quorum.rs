@@ -54,6 +54,18 @@ impl Quorum {
         places[places.len() / 2]
     }
 
+    /// The same for a replica without a view, whose log ends at `own`. A replica that has never responded counts as a view,
+    /// unless none of those that have responded has one.
+    pub(super) fn held_by_others(&self, nodes: &[u32], own: Place) -> Place {
+        let known: Vec<_> = nodes.iter().filter_map(|node| self.0.get(node)).collect();
+        if !known.is_empty() && known.iter().all(|it| it.is_off) {
+            return own;
+        }
+        let mut places: Vec<Place> = self.replicas(nodes).map(|it| it.held).collect();
+        places.sort_unstable_by(|one, other| other.cmp(one));
+        places.get(places.len() / 2).map_or(own, |held| own.min(*held))
+    }
+
     /// The first entry that each other replica needs.
     pub(super) fn next_entries(&self, nodes: &[u32]) -> Vec<u64> {
         self.replicas(nodes).map(|it| it.held.next).collect()
@@ -170,6 +182,21 @@ mod tests {
             (quorum.held(&[1], place(100)), quorum.next_entries(&[1])),
             (place(100), vec![])
         );
+    }
+
+    #[test]
+    fn a_replica_without_a_view_waits_for_a_majority_of_the_views() {
+        let (mut quorum, own) = (Quorum::default(), place(100));
+        assert_eq!(quorum.held_by_others(&[], own), own);
+        assert_eq!(quorum.held_by_others(&[1, 2], own), place(0));
+        report(&mut quorum, 1, holding(70));
+        assert_eq!(quorum.held_by_others(&[1, 2], own), place(0), "the absent one may need it");
+        report(&mut quorum, 2, holding(30));
+        assert_eq!(quorum.held_by_others(&[1, 2], own), place(30));
+        let problem = Some(Problem { kind: ProblemKind::Off.into(), reason: String::new() });
+        quorum.record(3, &ViewResponse { problem, ..ViewResponse::default() }, own, place(0));
+        assert_eq!(quorum.held_by_others(&[1, 3], own), place(70));
+        assert_eq!(quorum.held_by_others(&[3, 4], own), own, "a cluster without views");
     }
 
     #[test]

@@ -39,8 +39,8 @@ impl Poll {
             let settings = self.settings.iter().map(|(id, it)| format!("broker {id} has {it}"));
             let absent = self.absent.iter().map(|id| format!("broker {id} is not reachable"));
             return Err(format!(
-                "no history expires until all brokers have run with the same retention: {}; start them with the \
-                 same settings",
+                "no history expires until all brokers have run with the same retention: {}; start all of them, with \
+                 the same settings",
                 settings.chain(absent).collect::<Vec<_>>().join(", ")
             ));
         };
