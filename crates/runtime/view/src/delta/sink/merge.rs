@@ -4,10 +4,12 @@ use rusqlite::{Connection, Transaction};
 use skep_protocol::{ElementType, Key};
 
 use super::rows::{Values, get};
+use crate::batch::counters::UsageKind;
 use crate::delta::change_log::{Changes, List};
 use crate::delta::sections::{Section, Sink};
 use crate::request::SourceState;
 use crate::retention::{deleted_definitions, deletion};
+use crate::schema::MINUTE_MS;
 use crate::schema::coverage::{Coverage, Gap};
 
 /// Seeding drops the ended rows of running instances. One without a start event has lost them on both sides.
@@ -86,6 +88,29 @@ fn differing<'a>(
     Ok(runs)
 }
 
+/// Raises the usage counts to the numbers of stored rows: in a minute in which both sides have a gap, both counts are too low.
+/// An imported instance was counted at its import, not at its start.
+fn recount_usage(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    let [started, ended, decided] =
+        [UsageKind::Instance, UsageKind::Ended, UsageKind::Decision].map(|it| it as u8);
+    let counted = format!(
+        "WITH root AS NOT MATERIALIZED (SELECT * FROM process_instance WHERE parent = 0 AND root = key),
+        event (time, kind, definition) AS (
+            SELECT started, {started}, definition FROM root WHERE key NOT IN (SELECT key FROM imported_key)
+            UNION ALL SELECT ended, {ended}, definition FROM root
+            UNION ALL SELECT evaluated, {decided}, root_decision FROM decision_instance)
+        SELECT time / {MINUTE_MS} AS minute, kind, tenant_id, count(*) AS count
+        FROM event LEFT JOIN definition_tenant ON definition_key = definition GROUP BY 1, 2, 3"
+    );
+    for (table, tenant) in [("usage", "NULL"), ("tenant_usage", "u.tenant")] {
+        transaction.execute_batch(&format!(
+            "UPDATE {table} AS u SET count = c.count FROM ({counted}) c
+             WHERE (u.minute, u.kind, u.name) = (c.minute, c.kind, '') AND c.tenant_id IS {tenant} AND u.count < c.count"
+        ))?;
+    }
+    Ok(())
+}
+
 /// Reduces the gaps to those that the source has too.
 pub(super) fn finish(transaction: &Transaction<'_>, source: &SourceState) -> rusqlite::Result<()> {
     let mut deleted = transaction.prepare("SELECT key FROM deleted_definition")?;
@@ -93,6 +118,9 @@ pub(super) fn finish(transaction: &Transaction<'_>, source: &SourceState) -> rus
         deleted_definitions::delete(transaction, key)?;
     }
     deletion::doom_orphans(transaction)?;
+    if !source.coverage.gaps.is_empty() {
+        recount_usage(transaction)?;
+    }
     let mut coverage = Coverage::load(transaction)?;
     coverage.gaps = coverage.shared_gaps(&source.coverage);
     if coverage.gaps.is_empty()

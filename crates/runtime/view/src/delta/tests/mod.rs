@@ -295,3 +295,25 @@ fn a_catch_up_reports_the_expiry_that_it_has_missed() {
     transfer(&receiver, &source, false, usize::MAX).unwrap();
     assert_eq!(receiver.since().unwrap(), Some(time(40)));
 }
+
+#[test]
+fn a_merge_recounts_the_usage_of_a_minute_in_which_both_have_a_gap() {
+    let [first, second] = [(); 2].map(|()| Database::packing());
+    for (database, after, own) in [(&first, 1, 10), (&second, 3, 20)] {
+        database.write(&Batch::default(), watermark(5)).unwrap();
+        // Instance 1 is in no gap. Each side also has a root, its child, and a root of another tenant.
+        let rows = format!(
+            "INSERT INTO gap VALUES ({after}, {after} + 1);
+             INSERT INTO definition_tenant VALUES (8, 'acme');
+             INSERT INTO process_instance (key, definition, parent, root, started) VALUES (1, 7, 0, 1, 60001),
+                ({own}, 7, 0, {own}, 60002), ({own} + 1, 7, {own}, {own}, 60003), ({own} + 2, 8, 0, {own} + 2, 60004);
+             INSERT INTO usage VALUES (1, 0, '', 2), (2, 0, '', 9);
+             INSERT INTO tenant_usage VALUES (1, 0, '', 1, 'acme')"
+        );
+        database.transact(|it| it.execute_batch(&rows)).unwrap();
+    }
+    transfer(&first, &second, true, usize::MAX).unwrap();
+    let sql = "SELECT group_concat(count, ' ' ORDER BY tenant, minute) FROM all_usage";
+    let counts: String = first.transact(|it| it.query_row(sql, [], |row| row.get(0))).unwrap();
+    assert_eq!(counts, "3 9 2");
+}
