@@ -200,6 +200,11 @@ fn a_backup_waits_for_replicas_that_may_have_more_history() {
 }
 
 #[test]
+fn job_statistics_are_equal_when_a_new_leader_dates_jobs_earlier() {
+    holds("a-new-leader-dates-jobs-earlier");
+}
+
+#[test]
 fn two_empty_replicas_do_not_wait_for_each_other() {
     holds("two-empty-replicas-wait-for-each-other");
 }

@@ -234,11 +234,16 @@ pub(crate) fn has_tenants(connection: &Connection) -> rusqlite::Result<bool> {
 const OF_DEFINITION: &str = "SELECT tenant_id FROM definition_tenant WHERE definition_key = ?";
 const OF_JOB: &str = "SELECT tenant_id FROM all_job JOIN definition_tenant ON definition_key = definition WHERE key = ?";
 
+/// The latest time stays, so that it does not depend on the batches when a new leader's clock is behind.
 const ADD_JOB_COUNTS: &str = "\
-    created = created + excluded.created, last_created = coalesce(excluded.last_created, last_created), \
-    taken = taken + excluded.taken, last_taken = coalesce(excluded.last_taken, last_taken), \
-    completed = completed + excluded.completed, last_completed = coalesce(excluded.last_completed, last_completed), \
-    failed = failed + excluded.failed, last_failed = coalesce(excluded.last_failed, last_failed)";
+    created = created + excluded.created, \
+    last_created = coalesce(max(excluded.last_created, last_created), excluded.last_created, last_created), \
+    taken = taken + excluded.taken, \
+    last_taken = coalesce(max(excluded.last_taken, last_taken), excluded.last_taken, last_taken), \
+    completed = completed + excluded.completed, \
+    last_completed = coalesce(max(excluded.last_completed, last_completed), excluded.last_completed, last_completed), \
+    failed = failed + excluded.failed, \
+    last_failed = coalesce(max(excluded.last_failed, last_failed), excluded.last_failed, last_failed)";
 
 /// Upserts a row of counts into `table`, or for another tenant than the default one into `tenant_TABLE`.
 fn add(
