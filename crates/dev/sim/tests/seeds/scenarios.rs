@@ -205,6 +205,11 @@ fn job_statistics_are_equal_when_a_new_leader_dates_jobs_earlier() {
 }
 
 #[test]
+fn a_view_gets_its_wal_after_a_failed_write() {
+    holds("a-write-fails-while-a-new-view-enables-its-wal");
+}
+
+#[test]
 fn two_empty_replicas_do_not_wait_for_each_other() {
     holds("two-empty-replicas-wait-for-each-other");
 }

@@ -99,7 +99,7 @@ impl Database {
         if version == 0 {
             write_header(&connection, level > FeatureLevel::V1)?;
         }
-        connection.pragma_update(None, "journal_mode", "WAL")?;
+        enable_wal(&connection)?;
         connection.pragma_update(None, "synchronous", "NORMAL")?;
         connection.pragma_update(None, "secure_delete", true)?;
         connection.pragma_update(None, "wal_autocheckpoint", WAL_CHECKPOINT_PAGES)?;
@@ -433,7 +433,12 @@ fn write_header(connection: &Connection, has_checksums: bool) -> rusqlite::Resul
     }
     // Free pages can then be returned to a full disk.
     connection.pragma_update(None, "auto_vacuum", "INCREMENTAL")?;
-    connection.pragma_update(None, "journal_mode", "WAL")
+    enable_wal(connection)
+}
+
+/// The pragma returns its row before it commits, so only running it to its end reveals a failed write.
+fn enable_wal(connection: &Connection) -> rusqlite::Result<()> {
+    connection.prepare("PRAGMA journal_mode = WAL")?.query_map([], |_| Ok(()))?.collect()
 }
 
 /// A server that keeps its data in memory may have no writable folder for temporary files.
