@@ -23,9 +23,8 @@ const REPAIR_MAX: Duration = Duration::from_secs(60);
 /// How long a view may take to write what is committed, in simulated time.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// How long a view may keep history that has expired, in simulated time: a few passes of its maintenance, and
-/// a proposal that is repeated.
-const EXPIRY_DELAY_MAX: Duration = Duration::from_secs(12);
+/// How long a view may keep history that has expired, in simulated time: a few passes of its maintenance.
+const EXPIRY_DELAY_MAX: Duration = Duration::from_secs(5);
 
 fn millis(duration: Duration) -> i64 {
     i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
