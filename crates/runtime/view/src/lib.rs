@@ -65,8 +65,8 @@ pub use partition::report::{Phase, Progress, Report};
 pub use recovery::restored::{HistoryReplay, RestoredHistory, adopt_restored, stopped_snapshot};
 pub use request::{
     Changed, Copied, Copying, Cursor, DeltaChunk, DeltaQuery, DocumentOwner, DocumentQuery,
-    DocumentReference, FileQuery, Found, Placed, Problem, ProblemKind, Restricted, SearchQuery,
-    SourceState, StatisticQuery, ViewQuery, ViewRequest, ViewResponse,
+    DocumentReference, FileQuery, Found, Placed, Problem, ProblemKind, Restricted, RetainedQuery,
+    SearchQuery, SourceState, StatisticQuery, ViewQuery, ViewRequest, ViewResponse,
 };
 pub use retention::{
     History, clock::RetentionTime, expiry::ExpiryStatus, periods::RetentionPeriods,

@@ -344,6 +344,18 @@ pub(crate) const RETENTION_STEP_MIN: Duration = MAINTENANCE_PAUSE;
 /// The same for a long period: it bounds how late history expires, and how much expires at once.
 pub(crate) const RETENTION_STEP_MAX: Duration = Duration::from_secs(60);
 
+/// Advances of the retention time in the shortest period on an idle partition. A slow clock can cost a row one of them.
+pub(crate) const RETENTION_IDLE_STEPS_PER_PERIOD: i64 = 100;
+
+/// The least such advance, which bounds the records of an idle partition with a short period.
+pub(crate) const RETENTION_IDLE_STEP_MIN: Duration = Duration::from_secs(5);
+
+/// The expiry audit ignores instances that expire within this time: the brokers' clocks and last passes differ a little.
+pub(crate) const EXPIRY_AUDIT_MARGIN: Duration = Duration::from_secs(5 * 60);
+
+/// Instances that one query of the expiry audit compares: some milliseconds of reading.
+pub(crate) const INSTANCES_AUDITED_AT_ONCE: usize = 10_000;
+
 /// Retention of audit log entries: longer than that of instances, so that the log still shows who deleted one.
 pub const AUDIT_RETENTION_DEFAULT: Duration = Duration::from_secs(90 * 24 * 60 * 60);
 

@@ -8,7 +8,9 @@ use prost::Message;
 use skep_protocol::access::Rights;
 use skep_search::{Cell, Order, Row, Search, Value};
 
-pub use self::transfer::{Copied, Copying, Cursor, DeltaChunk, DeltaQuery, SourceState};
+pub use self::transfer::{
+    Copied, Copying, Cursor, DeltaChunk, DeltaQuery, RetainedQuery, SourceState,
+};
 use crate::analytics::{Analytics, AnalyticsQuery};
 use crate::entity::{Access, Entity, Values};
 use crate::error::ViewError;
@@ -23,7 +25,7 @@ pub struct ViewRequest {
     #[prost(uint64, tag = "1")]
     pub position: u64,
     /// The query.
-    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22, 23, 24")]
+    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22, 23, 24, 25")]
     pub question: Option<ViewQuery>,
 }
 
@@ -66,6 +68,9 @@ pub enum ViewQuery {
     /// A chunk of the rows that a replica lacks.
     #[prost(message, tag = "24")]
     Delta(DeltaQuery),
+    /// The number of retained root instances that ended in a range of time, in `total`.
+    #[prost(message, tag = "25")]
+    Retained(RetainedQuery),
 }
 
 /// A query that returns only the rows that its caller may read.
@@ -75,7 +80,7 @@ pub struct Restricted {
     #[prost(message, required, tag = "1")]
     pub rights: Rights,
     /// A query that has an [`Access`] rule; any other is rejected.
-    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22, 23, 24")]
+    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22, 23, 24, 25")]
     pub question: Option<ViewQuery>,
     /// The username or client id.
     #[prost(string, tag = "4")]
@@ -101,6 +106,7 @@ impl ViewQuery {
             | Self::Delta(_)
             | Self::Changes(_)
             | Self::Inventory(())
+            | Self::Retained(_)
             | Self::Usage(_) => false,
         }
     }
@@ -127,6 +133,7 @@ impl ViewQuery {
             | Self::Delta(_)
             | Self::Changes(_)
             | Self::Inventory(())
+            | Self::Retained(_)
             | Self::Usage(_)
             | Self::Documents(_)
             | Self::Restricted(_) => None,
@@ -215,7 +222,8 @@ skep_protocol::messages! {
         pub inventory: Option<Inventory> = 21,
         /// The problem is overload: repeating the search at once makes it worse.
         pub is_overloaded: bool = 22,
-        /// For a search: the database has a gap or has evicted instances, so ended instances may be missing.
+        /// For a search: the database has a gap or has evicted instances, so ended instances may be missing. For
+        /// job statistics and usage: a count may be too low.
         pub is_incomplete: bool = 23,
         /// For a search: no leader has confirmed the commit position, so acknowledged commands may be missing.
         pub is_stale: bool = 24,

@@ -66,7 +66,6 @@ impl NodeState {
         let ranges: Vec<_> =
             gaps.iter().map(|it| format!("{} to {}", it.after + 1, it.last)).collect();
         let extent = match ranges.as_slice() {
-            _ if gaps == [Gap::TRUNCATED] => "of the first steps of some instances".to_owned(),
             [] => "from before the local log".to_owned(),
             ranges => format!("of the positions {}", ranges.join(", ")),
         };
@@ -74,10 +73,17 @@ impl NodeState {
         let is_chosen = is_first_view && !feeds.has_installed_snapshot();
         let is_accepted = !is_new || is_chosen;
         let remedy = if is_accepted { "" } else { HOW_TO_ACCEPT };
-        let reason = format!(
-            "the history {extent} is missing, and no replica can supply it: searches lack the instances that \
-             ended there. Only a backup may have them{remedy}"
-        );
+        let reason = if gaps == [Gap::UNVERIFIED] {
+            format!(
+                "the history was merged from replicas with different gaps, and cannot be verified: instances that ran \
+                 across both gaps lack their first steps, and deletions during those gaps may have to be repeated{remedy}"
+            )
+        } else {
+            format!(
+                "the history {extent} is missing, and no replica can supply it: searches lack the instances that \
+                 ended there. Only a backup may have them{remedy}"
+            )
+        };
         Some((reason, is_accepted))
     }
 

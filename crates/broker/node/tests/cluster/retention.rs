@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker_api::{Environment, Topology};
+use skep_broker_api::{Environment, FeatureLevel, Topology};
 use skep_data_folder::DataLocation;
 use skep_env::SystemClock;
 use skep_node::{BrokerConfig, RunningNode};
@@ -24,18 +24,25 @@ struct Cluster {
     folder: tempfile::TempDir,
     peers: BTreeMap<u32, String>,
     brokers: BTreeMap<u32, (RunningNode, View)>,
+    /// The limit of the brokers that start from now on.
+    max_feature_level: FeatureLevel,
 }
 
 impl Cluster {
     async fn start(period: Duration) -> Self {
+        let cluster = Self::start_at(FeatureLevel::LATEST, period).await;
+        cluster.until_period(period).await;
+        cluster
+    }
+
+    async fn start_at(max_feature_level: FeatureLevel, period: Duration) -> Self {
         let (folder, peers) = (tempfile::tempdir().unwrap(), free_addresses(3));
-        let mut cluster = Self { folder, peers, brokers: BTreeMap::new() };
+        let mut cluster = Self { folder, peers, brokers: BTreeMap::new(), max_feature_level };
         for id in 0..3 {
             cluster.start_broker(id, period).await;
         }
         until_ready(cluster.brokers.values().map(|it| &it.0)).await;
         deploy_to(cluster.node(0)).await;
-        cluster.until_period(period).await;
         cluster
     }
 
@@ -52,6 +59,7 @@ impl Cluster {
         let config = BrokerConfig {
             data: DataLocation::Folder(data),
             partitions: 1,
+            max_feature_level: self.max_feature_level,
             journal_segment_bytes: 1024 * 1024,
             view: Some(view.clone()),
             ..config(id, &self.peers, 3)
@@ -94,14 +102,18 @@ impl Cluster {
 
     /// Waits until every view has this many instances at a position.
     async fn until_instances(&self, position: u64, count: usize) {
+        for id in self.brokers.keys() {
+            self.until_instances_on(*id, position, count).await;
+        }
+    }
+
+    async fn until_instances_on(&self, id: u32, position: u64, count: usize) {
         let (entity, search) =
             ("process-instances".to_owned(), Search { limit: 9, ..Search::default() });
         let query = ViewQuery::Keys(SearchQuery { entity, search, ..SearchQuery::default() });
         let request = ViewRequest { position, question: Some(query) };
-        for (_, view) in self.brokers.values() {
-            let found = async || view.ask(1, request.clone(), 0, TIMEOUT).await;
-            eventually(found, |it| it.problem.is_none() && it.keys.len() == count).await;
-        }
+        let found = async || self.brokers[&id].1.ask(1, request.clone(), 0, TIMEOUT).await;
+        eventually(found, |it| it.problem.is_none() && it.keys.len() == count).await;
     }
 
     async fn until_warning(&self, id: u32, text: &str) {
@@ -146,5 +158,21 @@ async fn a_longer_period_pauses_expiry_and_a_broker_that_is_down_does_not() {
     cluster.until_instances(position, 0).await;
     cluster.start_broker(2, LONG).await;
     cluster.until_instances(position, 0).await;
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_one_broker_has_expired_below_level_5_comes_back_from_the_others() {
+    let mut cluster = Cluster::start_at(FeatureLevel::V4, LONG).await;
+    cluster.restart(2, SHORT).await;
+    let position = cluster.work().await;
+    cluster.until_instances_on(2, position, 0).await;
+    cluster.until_instances_on(0, position, 1).await;
+
+    cluster.max_feature_level = FeatureLevel::LATEST;
+    for id in [2, 1, 0] {
+        cluster.restart(id, LONG).await;
+    }
+    cluster.until_instances(position, 1).await;
     cluster.stop().await;
 }

@@ -138,7 +138,22 @@ fn a_leader_with_a_wrong_clock_expires_nothing_early_and_delays_nothing_for_long
 }
 
 #[test]
-fn restarts_do_not_hold_expiry_back_and_an_idle_log_stays_idle() {
+fn a_leader_with_a_slow_clock_expires_nothing_early_after_an_idle_time() {
+    check(simulate(1, Options::default(), async |world: World| {
+        let (cluster, client, _, leader) = with_history(&world).await;
+        sleep(5 * RETENTION).await;
+        cluster.clock(leader).jump(-50 * 60_000);
+        let young = end_some(&client).await;
+        let active = client.create(1).await.expect("it is led");
+        sleep(RETENTION - Duration::from_secs(15)).await;
+        for broker in cluster.brokers() {
+            assert!(instances(&cluster, broker, active).await.is_superset(&young));
+        }
+    }));
+}
+
+#[test]
+fn restarts_do_not_hold_expiry_back_and_an_idle_log_grows_slowly() {
     check(simulate(1, Options::default(), async |world: World| {
         let (cluster, client, _, _) = with_history(&world).await;
         let active = client.create(1).await.expect("it is led");
@@ -156,6 +171,7 @@ fn restarts_do_not_hold_expiry_back_and_an_idle_log_stays_idle() {
         let view = cluster.view(NodeId::broker(0)).expect("it is up");
         let before = view.expiry(1).expect("it has a rule").sequence;
         sleep(2 * RETENTION).await;
-        assert_eq!(view.expiry(1).expect("it has a rule").sequence, before);
+        let records = view.expiry(1).expect("it has a rule").sequence - before;
+        assert!(records <= 2 * RETENTION.as_secs() / 5, "{records}");
     }));
 }

@@ -111,7 +111,15 @@ pub(crate) struct AgentEvent {
 #[derive(Debug)]
 pub(crate) enum RetentionEvent {
     Updated(RetentionRecord),
-    RootEnded { key: Key, at: i64 },
+    RootEnded {
+        key: Key,
+        at: i64,
+    },
+    /// The period of an audit log entry, of an evaluation without a process or of a batch operation begins.
+    Standalone {
+        key: Key,
+        at: i64,
+    },
 }
 
 /// A user task that ended within a batch.

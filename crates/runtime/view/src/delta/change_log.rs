@@ -14,6 +14,7 @@ use skep_protocol::{Key, Payload};
 use crate::batch::Batch;
 use crate::limits::{CHANGE_LOG_KEPT_MINUTES, CHANGE_LOG_ROW_BYTES};
 use crate::schema::MINUTE_MS;
+use crate::schema::coverage::Gap;
 use crate::varint;
 
 /// The lists of an entry. Databases store the numbers.
@@ -134,14 +135,15 @@ impl Segment {
         if list == List::Minutes as usize { self.minute } else { low }
     }
 
-    /// Adds its entries that end after `since`. `None` if it is malformed.
-    fn add_to(&self, changes: &mut Changes, since: u64, newest: u64) -> Option<()> {
+    /// Adds its entries that overlap a range of positions. `None` if it is malformed.
+    fn add_to(&self, changes: &mut Changes, range: Gap, newest: u64) -> Option<()> {
         let (mut bytes, mut position, mut high) = (&self.entries[..], self.after, self.low);
         while !bytes.is_empty() {
             let (after, low) = (position, high);
             position = position.checked_add(varint::read(&mut bytes)?)?;
             high = high.checked_add(varint::read(&mut bytes)?)?;
-            let (mask, is_wanted) = (varint::read(&mut bytes)?, position > since);
+            let mask = varint::read(&mut bytes)?;
+            let is_wanted = position > range.after && after < range.last;
             if is_wanted {
                 let (first, last) = changes.new.unwrap_or((low + 1, high));
                 changes.new = Some((first.min(low + 1), last.max(high)));
@@ -225,14 +227,23 @@ impl Changes {
         since: u64,
         newest: u64,
     ) -> rusqlite::Result<Self> {
-        let mut select =
-            connection.prepare("SELECT * FROM change_log WHERE last > ? ORDER BY last")?;
-        let (mut changes, mut spans) = (Self::default(), Vec::new());
-        for segment in select.query_map([since], Segment::read)? {
+        Self::read(connection, Gap { after: since, last: i64::MAX.cast_unsigned() }, newest)
+    }
+
+    /// The changes of the transactions that overlap a gap.
+    pub(super) fn during(connection: &Connection, gap: Gap) -> rusqlite::Result<Self> {
+        Self::read(connection, gap, 0)
+    }
+
+    fn read(connection: &Connection, range: Gap, newest: u64) -> rusqlite::Result<Self> {
+        let mut select = connection
+            .prepare("SELECT * FROM change_log WHERE last > ? AND after < ? ORDER BY last")?;
+        let (mut changes, mut spans, since) = (Self::default(), Vec::new(), range.after);
+        for segment in select.query_map([since, range.last], Segment::read)? {
             let segment = segment?;
             // A malformed row is a hole.
             spans.extend(
-                segment.add_to(&mut changes, since, newest).map(|()| (segment.after, segment.last)),
+                segment.add_to(&mut changes, range, newest).map(|()| (segment.after, segment.last)),
             );
         }
         spans.sort_unstable();

@@ -16,3 +16,4 @@ pub(crate) mod sink;
 pub(crate) mod source;
 #[cfg(test)]
 mod tests;
+mod undercount;

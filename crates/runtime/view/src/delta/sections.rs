@@ -124,6 +124,7 @@ const SECTIONS: &[Declared] = &[
     counter("tenant_usage"),
     counter("job_count"),
     counter("tenant_job_count"),
+    Declared { keys: Keys::All, ..table("undercount", "minute") },
     query(Sink::DeletedInstance, Keys::Listed(List::DeletedInstances), KEY),
     query(Sink::DeletedEvaluation, Keys::Listed(List::DeletedEvaluations), KEY),
     query(Sink::DeletedDefinition, Keys::All, DELETED_DEFINITIONS),
@@ -132,6 +133,7 @@ const SECTIONS: &[Declared] = &[
     // A replayed deletion has passed on the end of a root that may have been outdated here.
     Declared { owner: Some("key"), ..table("retention_origin", "root") },
     Declared { owner: Some("key"), ..table("retention_origin", "key") },
+    table("retention_postponed", "key"),
     Declared {
         keys: Keys::Positions,
         sink: Sink::Upsert("excluded.after < after"),
@@ -215,7 +217,7 @@ mod tests {
         task_snapshot task_value recorded_definition deleted_definition \
         block_by_element packed_by_instance variable_span variable_name term_run term_page old_term trouble job_assignment \
         state_count body_count rollup rollup_deleted \
-        place gap doomed erasure deleted_instance transfer";
+        place gap doomed erasure deleted_instance transfer retention_audit";
 
     #[test]
     fn every_table_is_transferred_or_derived() {

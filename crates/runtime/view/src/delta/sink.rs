@@ -6,12 +6,12 @@ mod rows;
 use rusqlite::{Connection, Transaction};
 
 use self::merge::Merge;
-use super::codec;
 use super::progress::Progress;
 use super::sections::{Layout, Sink};
+use super::{codec, undercount};
 use crate::batch::{Batch, Watermark};
 use crate::request::{Cursor, DeltaChunk, DeltaQuery, SourceState};
-use crate::schema::coverage::Coverage;
+use crate::schema::coverage::{Coverage, Gap};
 use crate::write::store::{self, Format};
 
 /// Only databases of schema 6 take part.
@@ -171,12 +171,17 @@ impl Receiver {
             }
             (None, Some(_)) => merge::finish(transaction, source)?,
             (None, None) => {
+                let missed = Gap { after: self.progress.after, last: source.position };
+                undercount::record(transaction, &[missed], &source.coverage.gaps)?;
                 // Expiry on the source has advanced its `since`. So has a gap, which this database may not have.
                 let sql = "UPDATE place SET time = ?1, steps_position = ?3,
                     since = coalesce(iif(?4, max(since, ?2), since), since, ?2)";
                 let has_no_gap = source.coverage.gaps.is_empty();
                 transaction
                     .execute(sql, (source.time_ms, source.since_ms, source.position, has_no_gap))?;
+                // The rule may have come from a source that had expired more by its own settings.
+                let sql = "UPDATE retention_audit SET until = ?1 WHERE until < ?1";
+                transaction.execute(sql, [source.since_ms])?;
                 let SourceState { next_entry, position, .. } = *source;
                 (self.written, entry_after) =
                     (Watermark { next_entry, position, is_seeding: false }, source.entry_after);

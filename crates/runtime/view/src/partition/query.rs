@@ -9,6 +9,7 @@ use super::Partition;
 use crate::error::ViewError;
 use crate::limits::SEARCH_TIME_MAX;
 use crate::request::{ViewQuery, ViewRequest, ViewResponse};
+use crate::retention::retained;
 use crate::search::caller::Caller;
 use crate::search::{self, analytics, count, documents};
 
@@ -34,7 +35,7 @@ impl Partition {
         let is_incomplete = !self.coverage.lock().is_complete();
         response.map(|response| ViewResponse {
             position: position.max(response.position),
-            is_incomplete,
+            is_incomplete: is_incomplete || response.is_incomplete,
             ..response
         })
     }
@@ -61,6 +62,7 @@ impl Partition {
             }
             Some(ViewQuery::Documents(query)) => documents::run(connection, query),
             Some(ViewQuery::Usage(minute)) => count::usage(connection, *minute),
+            Some(ViewQuery::Retained(query)) => retained::count(connection, query),
             // These do not read the database.
             Some(ViewQuery::Copy(_) | ViewQuery::Delta(_) | ViewQuery::Inventory(())) | None => {
                 Err(ViewError::Unknown)

@@ -7,6 +7,7 @@ use rusqlite::Connection;
 
 use crate::database::Database;
 use crate::error::ViewError;
+use crate::retention::retained;
 
 /// The minute up to which a database still has to be compared with the other replicas.
 pub(crate) fn pending(database: &Database) -> Result<Option<i64>, ViewError> {
@@ -41,7 +42,8 @@ pub(crate) fn includes(copy: &Database, local: &Database) -> Result<bool, ViewEr
                 return Ok(false);
             }
         }
-        Ok(true)
+        // Other periods may have advanced `since` beyond instances that are kept longer.
+        retained::includes(copy, local)
     };
     copy.transact(|copy| Ok(local.transact(|local| compare(copy, local))))?
 }

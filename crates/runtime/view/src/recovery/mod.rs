@@ -4,6 +4,7 @@ pub(crate) mod audit;
 pub(crate) mod damage;
 pub(crate) mod delta_fetcher;
 mod download;
+mod expiry_audit;
 pub(crate) mod fetcher;
 pub(crate) mod peer;
 pub(crate) mod repair;

@@ -9,6 +9,7 @@ use skep_env::knob;
 use tokio::time::{Instant, sleep};
 
 use super::audit;
+use super::expiry_audit::ExpiryAudit;
 use super::fetcher::sends_deltas;
 use super::peer::FetchError;
 use crate::files::has_room;
@@ -25,6 +26,7 @@ pub(crate) struct Repair {
     partition: Arc<Partition>,
     /// See [`audit::pending`].
     unaudited: Option<i64>,
+    expiry_audit: ExpiryAudit,
     /// Replicas that have counted no more than this one.
     audited: BTreeSet<u32>,
     /// Replicas whose copy lacked something of this one.
@@ -58,7 +60,18 @@ pub(crate) enum Method {
 impl Repair {
     pub(crate) fn new(view: View, partition: Arc<Partition>, unaudited: Option<i64>) -> Self {
         let (audited, rejected, gaps, without_more) = Default::default();
-        Self { view, partition, unaudited, audited, rejected, gaps, without_more, failed: None }
+        let expiry_audit = ExpiryAudit::new(view.clone(), partition.clone());
+        Self {
+            view,
+            partition,
+            unaudited,
+            expiry_audit,
+            audited,
+            rejected,
+            gaps,
+            without_more,
+            failed: None,
+        }
     }
 
     /// A copy did not arrive, or was rejected by the audit.
@@ -92,7 +105,8 @@ impl Repair {
     /// The replicas that history can be fetched from, and whether any has more and lacks nothing that this one has.
     async fn donors(&mut self, peers: &dyn PeerViews) -> (Vec<Donor>, bool) {
         let (mut donors, mut is_outdone) = (Vec::new(), false);
-        if self.partition.coverage().is_complete() && self.unaudited.is_none() {
+        let audits_expiry = self.expiry_audit.is_pending();
+        if self.partition.coverage().is_complete() && self.unaudited.is_none() && !audits_expiry {
             return (donors, is_outdone);
         }
         let nodes = peers.nodes(self.partition.number);
@@ -109,6 +123,9 @@ impl Repair {
                 if problem.kind() != ProblemKind::Unavailable {
                     self.without_more.insert(node);
                     self.partition.sources.lock().responded(node, false);
+                }
+                if problem.kind() == ProblemKind::Off {
+                    self.expiry_audit.skip(node);
                 }
                 continue;
             }
@@ -127,8 +144,12 @@ impl Repair {
                 .lock()
                 .responded(node, can_merge || (includes && coverage.gaps != own.gaps));
             let by_audit = coverage == own;
-            let has_more =
-                includes && (!by_audit || self.has_counted_more(peers, node).await == Some(true));
+            let has_more = includes
+                && (!by_audit
+                    || self.has_counted_more(peers, node).await == Some(true)
+                    || (audits_expiry
+                        && !self.rejected.contains(&node)
+                        && self.expiry_audit.has_more(peers, node).await == Some(true)));
             let method = match has_more && has_room(self.view.free_bytes(), bytes) {
                 true if by_audit => Some(Method::AuditedCopy),
                 true => Some(Method::Copy),
@@ -148,6 +169,9 @@ impl Repair {
         if is_audited && self.unaudited.is_some() && audit::finish(&self.partition.database).is_ok()
         {
             self.unaudited = None;
+        }
+        if audits_expiry {
+            self.expiry_audit.finish_if_done(&nodes);
         }
         (donors, is_outdone)
     }

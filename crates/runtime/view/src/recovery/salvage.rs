@@ -28,6 +28,7 @@ const DERIVED: &[&str] = &[
     "erasure",
     "job_assignment",
     "packed_by_instance",
+    "retention_audit",
     "rollup",
     "rollup_deleted",
     "state_count",
@@ -86,7 +87,7 @@ pub(crate) fn run(
     let mut lossy_tables = Vec::new();
     for (table, has_rowid) in target.transact(|it| tables(it))? {
         let is_unused = (!target.packs_rows() && schema::PACKED_VERSION_TABLES.contains(&&*table))
-            || (!has_retention && table.starts_with("retention"));
+            || (!has_retention && (table.starts_with("retention") || table == "undercount"));
         if !is_unused && !copy_table(&source, &target, &table, has_rowid)? {
             lossy_tables.push(table);
         }

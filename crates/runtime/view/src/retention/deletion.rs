@@ -41,8 +41,9 @@ const OF_INSTANCES: &[(&str, &str)] = &[
 /// `?1` is the cutoff in milliseconds, `?2` the maximum number of rows.
 const STANDALONE: &[&str] = &[
     "DELETE FROM batch_item WHERE rowid IN (SELECT i.rowid FROM batch_operation o JOIN batch_item i ON i.operation = o.key
-       WHERE o.ended < ?1 LIMIT ?2)",
+       WHERE o.ended < ?1 AND NOT EXISTS (SELECT 1 FROM retention_postponed WHERE key = o.key AND time >= ?1) LIMIT ?2)",
     "DELETE FROM batch_operation WHERE ended < ?1 AND ?2 > 0
+       AND NOT EXISTS (SELECT 1 FROM retention_postponed WHERE key = batch_operation.key AND time >= ?1)
        AND NOT EXISTS (SELECT 1 FROM batch_item WHERE operation = batch_operation.key)",
     "DELETE FROM job_count WHERE minute < ?1 / 60000 AND ?2 > 0",
     "DELETE FROM tenant_job_count WHERE minute < ?1 / 60000 AND ?2 > 0",
@@ -131,8 +132,12 @@ pub(crate) fn has_expired_rows(
     cutoffs: (i64, i64),
 ) -> rusqlite::Result<bool> {
     let mut any = transaction.prepare_cached(
-        "SELECT 1 FROM batch_operation WHERE ended < ?1 UNION ALL SELECT 1 FROM job_count WHERE minute < ?1 / 60000
-         UNION ALL SELECT 1 FROM tenant_job_count WHERE minute < ?1 / 60000 UNION ALL SELECT 1 FROM audit_log WHERE time < ?2",
+        "SELECT 1 FROM batch_operation o WHERE ended < ?1
+           AND NOT EXISTS (SELECT 1 FROM retention_postponed WHERE key = o.key AND time >= ?1)
+         UNION ALL SELECT 1 FROM job_count WHERE minute < ?1 / 60000
+         UNION ALL SELECT 1 FROM tenant_job_count WHERE minute < ?1 / 60000
+         UNION ALL SELECT 1 FROM audit_log a WHERE time < ?2
+           AND NOT EXISTS (SELECT 1 FROM retention_postponed WHERE key = a.key AND time >= ?2)",
     )?;
     any.exists(cutoffs)
 }
@@ -143,8 +148,8 @@ pub(crate) fn expire_audit_log(
     before: i64,
     rows_max: usize,
 ) -> rusqlite::Result<usize> {
-    let sql =
-        "DELETE FROM audit_log WHERE key IN (SELECT key FROM audit_log WHERE time < ? LIMIT ?)";
+    let sql = "DELETE FROM audit_log WHERE key IN (SELECT key FROM audit_log a WHERE time < ?1
+        AND NOT EXISTS (SELECT 1 FROM retention_postponed WHERE key = a.key AND time >= ?1) LIMIT ?2)";
     transaction.prepare_cached(sql)?.execute((before, rows_max))
 }
 
@@ -241,10 +246,7 @@ pub(crate) fn doom_orphans(transaction: &Transaction<'_>) -> rusqlite::Result<()
         ))?;
     }
     // Retention starts at the roots.
-    transaction.execute_batch(
-        "UPDATE process_instance SET parent = 0, parent_element = 0
-         WHERE parent != 0 AND ended IS NOT NULL AND parent NOT IN (SELECT key FROM process_instance)",
-    )
+    origin::adopt_orphans(transaction)
 }
 
 #[cfg(test)]
@@ -297,6 +299,9 @@ mod tests {
         "variable_name",
         "erasure",
         "retention",
+        "retention_audit",
+        "retention_postponed",
+        "undercount",
         "document_reference",
         "deleted_instance",
     ];

@@ -12,7 +12,10 @@ use super::clock::RetentionClock;
 use super::periods::RetentionPeriods;
 use super::{Removed, Retention, millis, origin, rules};
 use crate::batch::{Batch, RetentionEvent};
-use crate::limits::{RETENTION_STEP_MAX, RETENTION_STEP_MIN, RETENTION_STEPS_PER_PERIOD};
+use crate::limits::{
+    RETENTION_IDLE_STEP_MIN, RETENTION_IDLE_STEPS_PER_PERIOD, RETENTION_STEP_MAX,
+    RETENTION_STEP_MIN, RETENTION_STEPS_PER_PERIOD,
+};
 
 /// The replicated retention of a partition, as one replica sees it.
 #[derive(Clone, Debug)]
@@ -23,7 +26,7 @@ pub struct ExpiryStatus {
     pub current: Option<(Arc<RetentionPeriods>, i64)>,
     /// The earliest plausible time by this replica's clock, epoch milliseconds.
     pub now_ms: i64,
-    /// The retention time should advance: something would expire, or an instance has ended long after it.
+    /// The retention time should advance: something would expire, an instance has ended after it, or it is old.
     pub is_due: bool,
     /// This replica's clock has been set back behind the retention time, and that has lasted.
     pub is_set_back: bool,
@@ -92,6 +95,7 @@ impl Expiry {
                 RetentionEvent::RootEnded { at, .. } => {
                     (earliest, self.has_ended) = (earliest.min(*at), true);
                 }
+                RetentionEvent::Standalone { at, .. } => earliest = earliest.min(*at),
                 RetentionEvent::Updated(_) => {
                     (is_updated, self.has_ended, self.is_overtaken) = (true, false, false)
                 }
@@ -132,12 +136,14 @@ impl Expiry {
         let has_ended = std::mem::take(&mut self.has_ended);
         if let Some((rule, scan)) = record.rules.last().zip(self.replicated.last()) {
             let periods = scan.periods.clone();
-            if now_ms.saturating_sub(rule.time_ms) >= step_ms(rule) {
+            let (age_ms, (step_ms, idle_step_ms)) =
+                (now_ms.saturating_sub(rule.time_ms), steps_ms(rule));
+            if age_ms >= step_ms {
                 self.probe.take_if(|it| it.periods != periods);
                 let probe = self.probe.get_or_insert_with(|| Retention::new(periods.clone()));
                 let found = probe.probe(transaction, now_ms, limits.1)?;
                 self.is_overtaken |= has_ended;
-                is_due = found.rows > 0 || self.is_overtaken;
+                is_due = found.rows > 0 || self.is_overtaken || age_ms >= idle_step_ms;
                 removed.is_more |= found.is_more;
             }
             current = Some((periods, rule.time_ms));
@@ -149,11 +155,12 @@ impl Expiry {
     }
 }
 
-/// The least advance of the retention time that is worth a record.
-fn step_ms(rule: &RetentionRule) -> i64 {
+/// The least advance of the retention time that is worth a record, and the one that gets a record on an idle partition.
+fn steps_ms(rule: &RetentionRule) -> (i64, i64) {
     let shortest_ms = rule.instance_periods_ms().fold(rule.audit_log_ms, i64::min);
-    (shortest_ms / RETENTION_STEPS_PER_PERIOD)
-        .clamp(millis(RETENTION_STEP_MIN), millis(RETENTION_STEP_MAX))
+    let step_ms = (shortest_ms / RETENTION_STEPS_PER_PERIOD)
+        .clamp(millis(RETENTION_STEP_MIN), millis(RETENTION_STEP_MAX));
+    (step_ms, (shortest_ms / RETENTION_IDLE_STEPS_PER_PERIOD).max(millis(RETENTION_IDLE_STEP_MIN)))
 }
 
 #[cfg(test)]

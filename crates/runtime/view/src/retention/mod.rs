@@ -6,9 +6,10 @@ pub(crate) mod deleted_definitions;
 pub(crate) mod deletion;
 pub(crate) mod erasure;
 pub(crate) mod expiry;
-mod origin;
+pub(crate) mod origin;
 pub(crate) mod periods;
 pub(crate) mod purge;
+pub(crate) mod retained;
 pub(crate) mod rules;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,6 +68,11 @@ impl History {
         *of_both.or(self.of_tenants.get(tenant)).or(of_process).unwrap_or(&self.usual)
     }
 
+    /// Whether an instance with this end is still kept at a time.
+    fn keeps(&self, tenant: &str, process: Option<&str>, ended: i64, now_ms: i64) -> bool {
+        ended >= Self::cutoff(self.period(tenant, process), now_ms)
+    }
+
     /// The cutoff of a period: rows that ended before it have expired.
     pub(crate) fn cutoff(period: Duration, now_ms: i64) -> i64 {
         now_ms.saturating_sub(millis(period))
@@ -97,9 +103,19 @@ const ORIGINS: &str = concat!(
 const STANDALONE_DECISIONS: &str = concat!(
     "SELECT i.rowid, i.evaluated, iif(?5, ",
     tenant_of!("i.decision"),
-    ", ''), NULL, 0 FROM decision_instance i
+    ", ''), NULL, EXISTS (SELECT 1 FROM retention_postponed WHERE key = i.evaluation) FROM decision_instance i
      WHERE i.instance = 0 AND i.evaluated < ?1 AND (i.evaluated, i.rowid) > (?2, ?3) ORDER BY i.evaluated, i.rowid LIMIT ?4"
 );
+
+/// Like [`STANDALONE_DECISIONS`], for those that are postponed.
+const POSTPONED_DECISIONS: &str = concat!(
+    "SELECT i.rowid, p.time, iif(?5, ",
+    tenant_of!("i.decision"),
+    ", ''), NULL, 0 FROM retention_postponed p CROSS JOIN decision_instance i ON i.evaluation = p.key
+     WHERE p.time < ?1 AND p.time >= ?2 AND (p.time, i.rowid) > (?2, ?3) ORDER BY p.time, i.rowid LIMIT ?4"
+);
+
+const DECISIONS: [&str; 2] = [STANDALONE_DECISIONS, POSTPONED_DECISIONS];
 
 /// Finds and deletes the history that has expired by one set of periods.
 struct Retention {
@@ -173,9 +189,13 @@ impl Retention {
     ) -> rusqlite::Result<Removed> {
         let is_more = self.expire(transaction, now_ms, instances_max)?;
         let (usual, audit_log) = self.cutoffs(now_ms);
-        let rows = deletion::expire_standalone(transaction, usual, rows_max)?
+        let mut rows = deletion::expire_standalone(transaction, usual, rows_max)?
             + deletion::expire_audit_log(transaction, audit_log, rows_max)?;
         let is_more = self.expire_decisions(transaction, now_ms, rows_max)? || is_more;
+        if rows == 0 && !is_more {
+            let before = audit_log.min(self.last_cutoff(now_ms));
+            rows = origin::expire_standalone(transaction, before, rows_max)?;
+        }
         Ok(Removed { rows, is_more })
     }
 
@@ -191,7 +211,7 @@ impl Retention {
         let mut is_found = evicted.exists([self.last_cutoff(now_ms)])?
             || deletion::has_expired_rows(transaction, self.cutoffs(now_ms))?;
         let mut is_more = false;
-        for sql in [ROOT_INSTANCES, ORIGINS, STANDALONE_DECISIONS] {
+        for sql in [ROOT_INSTANCES, ORIGINS].into_iter().chain(DECISIONS) {
             let expired = self.scan(transaction, sql, now_ms, rows_max, true)?;
             is_found |= !expired.rows.is_empty();
             is_more |= expired.is_more;
@@ -229,13 +249,17 @@ impl Retention {
         now_ms: i64,
         rows_max: usize,
     ) -> rusqlite::Result<bool> {
-        let expired = self.scan(transaction, STANDALONE_DECISIONS, now_ms, rows_max, false)?;
         let mut delete =
             transaction.prepare_cached("DELETE FROM decision_instance WHERE rowid = ?")?;
-        for (_, row) in &expired.rows {
-            delete.execute([row])?;
+        let mut is_more = false;
+        for sql in DECISIONS {
+            let expired = self.scan(transaction, sql, now_ms, rows_max, false)?;
+            for (_, row) in &expired.rows {
+                delete.execute([row])?;
+            }
+            is_more |= expired.is_more;
         }
-        Ok(expired.is_more)
+        Ok(is_more)
     }
 
     /// Reads up to `rows_max` rows for each period, and returns those that have this period. A dry run stops at the
@@ -250,7 +274,7 @@ impl Retention {
     ) -> rusqlite::Result<Expired> {
         let history = &self.periods.history;
         let mut periods = BTreeSet::from([history.usual]);
-        if sql == STANDALONE_DECISIONS {
+        if DECISIONS.contains(&sql) {
             periods.extend(history.of_tenants.values());
         } else {
             periods.extend(history.overrides());

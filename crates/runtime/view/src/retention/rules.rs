@@ -9,7 +9,7 @@ use super::origin;
 use crate::batch::RetentionEvent;
 
 /// The last event; it has no rules if there was none.
-pub(super) fn load(connection: &Connection) -> rusqlite::Result<RetentionRecord> {
+pub(crate) fn load(connection: &Connection) -> rusqlite::Result<RetentionRecord> {
     let record = connection.prepare_cached("SELECT record FROM retention")?.query_row([], |row| {
         RetentionRecord::decode(row.get_ref(0)?.as_blob()?)
             .map_err(|error| rusqlite::Error::FromSqlConversionFailure(0, Type::Blob, error.into()))
@@ -33,8 +33,16 @@ pub(crate) fn write(
             RetentionEvent::RootEnded { key, at } if *at < time_ms => {
                 origin::postpone(transaction, *key, time_ms)?;
             }
-            RetentionEvent::RootEnded { .. } => {}
+            RetentionEvent::Standalone { key, at } if *at < time_ms => {
+                origin::postpone_standalone(transaction, *key, time_ms)?;
+            }
+            RetentionEvent::RootEnded { .. } | RetentionEvent::Standalone { .. } => {}
             RetentionEvent::Updated(record) => {
+                if time_ms == i64::MIN && !record.rules.is_empty() {
+                    // Until now this replica has expired its history by its own settings.
+                    let sql = "INSERT INTO retention_audit SELECT since FROM place WHERE since IS NOT NULL";
+                    transaction.execute(sql, [])?;
+                }
                 if std::mem::replace(&mut time_ms, time_of(record)) > time_ms {
                     origin::set_back(transaction, time_ms)?;
                 }

@@ -52,8 +52,9 @@ skep_protocol::messages! {
 }
 
 impl Gap {
-    /// The gap that a merge leaves when the first steps of some instances are in neither database.
-    pub const TRUNCATED: Self = Self { after: 0, last: 1 };
+    /// The gap that a merge leaves when the first steps of some instances are in neither database, or when the change
+    /// logs do not tell what was deleted during the gaps.
+    pub const UNVERIFIED: Self = Self { after: 0, last: 1 };
 }
 
 impl Coverage {
@@ -81,8 +82,8 @@ impl Coverage {
 
     /// Whether it has some history that `other` lacks because of a gap.
     pub(crate) fn fills_gap_of(&self, other: &Self) -> bool {
-        // Any gap may have truncated the same instances.
-        let may_fill = other.gaps != [Gap::TRUNCATED] || self.gaps.is_empty();
+        // Another merge would leave the same doubt.
+        let may_fill = other.gaps != [Gap::UNVERIFIED] || self.gaps.is_empty();
         may_fill && other.shared_gaps(self) != other.gaps
     }
 

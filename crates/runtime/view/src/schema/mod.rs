@@ -44,6 +44,8 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("variable_block", include_str!("blocks.sql")),
     ("erasure", include_str!("erasure.sql")),
     ("retention", include_str!("retention.sql")),
+    ("retention_audit", include_str!("retention_audit.sql")),
+    ("undercount", include_str!("undercounts.sql")),
 ];
 
 /// The tables that only a database of [`PACKED_VERSION`] is sure to have. Below it they are empty, or missing.

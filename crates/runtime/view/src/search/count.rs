@@ -30,14 +30,15 @@ pub(crate) fn run(
             query.parameter(key.cast_signed().into());
             query
         }
-        _ => found(connection, statistic, request, caller)?,
+        _ => found(connection, statistic, statistic.sql, request, caller)?,
     };
     expand_readable(&mut query, statistic)?;
     let mut statement = connection.prepare_cached(&query.sql)?;
     // A statistic without a filter has no parameters.
     query.parameters.truncate(statement.parameter_count());
     let mut found = statement.query(params_from_iter(query.parameters))?;
-    let mut response = ViewResponse::default();
+    let is_incomplete = is_undercounted(connection, statistic, request)?;
+    let mut response = ViewResponse { is_incomplete, ..ViewResponse::default() };
     let mut bytes = 0;
     while let Some(row) = found.next()? {
         let group = Group { values: values(row, 0..statistic.columns.len())? };
@@ -48,6 +49,22 @@ pub(crate) fn run(
         response.groups.push(group);
     }
     Ok(response)
+}
+
+/// Whether the statistic includes a count that may be too low.
+fn is_undercounted(
+    connection: &Connection,
+    statistic: &Statistic,
+    request: &StatisticQuery,
+) -> Result<bool, ViewError> {
+    if !statistic.is_by_minute()
+        || !connection.prepare_cached("SELECT 1 FROM undercount")?.exists([])?
+    {
+        return Ok(false);
+    }
+    let sql = "SELECT 1 $found AND minute IN (SELECT minute FROM undercount)";
+    let query = found(connection, statistic, sql, request, None)?;
+    Ok(connection.prepare_cached(&query.sql)?.exists(params_from_iter(query.parameters))?)
 }
 
 /// Replaces each `$readable(KEY)` with the condition that the caller may read the rows of that definition.
@@ -63,10 +80,11 @@ fn expand_readable(query: &mut Query<'_>, statistic: &Statistic) -> Result<(), V
     Ok(())
 }
 
-/// The query that aggregates the rows which match the filter.
+/// A query over the rows which match the filter.
 fn found<'a>(
     connection: &'a Connection,
     statistic: &Statistic,
+    sql: &str,
     request: &StatisticQuery,
     caller: Option<&'a Caller<'a>>,
 ) -> Result<Query<'a>, ViewError> {
@@ -76,7 +94,7 @@ fn found<'a>(
     query.sql = format!("FROM {} WHERE ", over.from);
     query.conditions(over, &request.search)?;
     // The first parameter is bound whether or not the statistic has time buckets.
-    query.sql = statistic.sql.replace("$found", &format!("{} AND ?1 > 0", query.sql));
+    query.sql = sql.replace("$found", &format!("{} AND ?1 > 0", query.sql));
     Ok(query)
 }
 

@@ -76,7 +76,7 @@ const _: () = assert!(JobState::ErrorThrown as u8 == 8, "the SQL has the number"
 
 const NAMED: &[Merge] = &[Name, Sum, Latest, Sum, Latest, Sum, Latest];
 
-const COUNTS: Entity = Entity::counted(
+pub(super) const COUNTS: Entity = Entity::counted(
     "all_job_count c",
     Access::Global(permission!(System: ReadJobMetric), "c.tenant"),
     &[

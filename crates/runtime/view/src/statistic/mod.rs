@@ -94,6 +94,11 @@ impl Statistic {
         ALL.iter().copied().find(|statistic| statistic.name == name)
     }
 
+    /// Whether it sums the counts that are stored by the minute.
+    pub(crate) fn is_by_minute(&self) -> bool {
+        [job::COUNTS.from, usage::USED.from].contains(&self.over.from)
+    }
+
     /// Merges the groups of all partitions, and sorts them.
     pub fn merge(&self, parts: impl IntoIterator<Item = Group>) -> Vec<Group> {
         let mut groups: BTreeMap<Vec<u8>, Group> = BTreeMap::new();

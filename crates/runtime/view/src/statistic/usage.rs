@@ -24,7 +24,7 @@ pub const RATES: Statistic = Statistic {
     columns: &[Name, Sum, Sum],
 };
 
-const USED: Entity = Entity::counted(
+pub(super) const USED: Entity = Entity::counted(
     "all_usage u",
     Access::Global(permission!(System: ReadUsageMetric), "u.tenant"),
     &[bound("startTime", "u.minute >= $ / 60000"), bound("endTime", "u.minute <= $ / 60000")],

@@ -400,7 +400,7 @@ impl View {
                 let (copying, position) = (*copying, request.position);
                 return blocking::run(move || partition.copy(copying, position)).await;
             }
-            Some(ViewQuery::Usage(_)) => request.position,
+            Some(ViewQuery::Usage(_) | ViewQuery::Retained(_)) => request.position,
             _ if partition.is_outdone() => return Err(ViewError::Incomplete(number)),
             _ => request.position.max(partition.begin_search(committed)),
         };

@@ -17,7 +17,7 @@ tokio::task_local! {
 pub(crate) struct Caveats {
     /// No leader has confirmed that the view has every acknowledged command.
     pub(crate) stale: BTreeSet<PartitionId>,
-    /// The history has a gap, or instances were evicted.
+    /// The history has a gap, instances were evicted, or a count may be too low.
     pub(crate) incomplete: BTreeSet<PartitionId>,
 }
 
@@ -26,6 +26,11 @@ impl Caveats {
     pub(crate) async fn collect<T>(request: impl Future<Output = T>) -> (T, Self) {
         let collecting = async { (request.await, CAVEATS.with(RefCell::take)) };
         CAVEATS.scope(RefCell::default(), collecting).await
+    }
+
+    /// Whether the current request has read an incomplete history.
+    pub(crate) fn is_incomplete() -> bool {
+        CAVEATS.try_with(|it| !it.borrow().incomplete.is_empty()).unwrap_or_default()
     }
 
     /// A sentence for each.

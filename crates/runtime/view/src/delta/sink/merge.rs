@@ -1,20 +1,26 @@
 //! A merge: the union of two databases at one position, without what either has seen deleted.
 
 use rusqlite::{Connection, Transaction};
-use skep_protocol::{ElementType, Key};
+use skep_protocol::{BatchOperationType, ElementType, Key};
 
 use super::rows::{Values, get};
-use crate::batch::counters::UsageKind;
 use crate::delta::change_log::{Changes, List};
 use crate::delta::sections::{Section, Sink};
+use crate::delta::undercount;
+use crate::entity::ProcessInstance;
 use crate::request::SourceState;
-use crate::retention::{deleted_definitions, deletion};
-use crate::schema::MINUTE_MS;
+use crate::retention::{deleted_definitions, deletion, origin};
 use crate::schema::coverage::{Coverage, Gap};
+use crate::schema::row::Row;
 
 /// Seeding drops the ended rows of running instances. One without a start event has lost them on both sides.
 const TRUNCATED: &str = "SELECT 1 FROM process_instance p WHERE key NOT IN (SELECT key FROM imported_key)
     AND NOT EXISTS (SELECT 1 FROM all_element WHERE instance = p.key AND +kind = ? AND +scope = p.key)";
+
+/// The keys that a kind of batch operation, or an audited action, has deleted.
+const RECORDED_DELETIONS: &str = "SELECT i.item FROM batch_operation o JOIN batch_item i ON i.operation = o.key
+    WHERE o.kind = ? AND i.error_message = ''
+    UNION SELECT CAST(entity AS INTEGER) FROM audit_log WHERE action = ? AND reason IS NULL AND entity IS NOT NULL";
 
 /// The receiver's changes during the gaps of the source, which has missed the deletions among them.
 pub(super) struct Merge(Changes);
@@ -35,7 +41,17 @@ impl Merge {
         let is_deleted =
             |list, row: Values<'_>| get(row[0]).is_ok_and(|key| self.0.list(list).contains(&key));
         match section.table {
-            "process_instance" => rows.retain(|row| !is_deleted(List::DeletedInstances, row)),
+            "process_instance" => {
+                for row in rows.extract_if(.., |row| is_deleted(List::DeletedInstances, row)) {
+                    origin::remember(
+                        transaction,
+                        get(row[0])?,
+                        &ProcessInstance::read(&row[1..])?,
+                    )?;
+                }
+            }
+            // The origin of a deleted caller is passed on at the end, when the other orphaned rows are swept.
+            "retention_origin" => return Ok(vec![rows]),
             "decision_instance" => rows.retain(|row| !is_deleted(List::DeletedEvaluations, row)),
             _ => {}
         }
@@ -88,46 +104,48 @@ fn differing<'a>(
     Ok(runs)
 }
 
-/// Raises the usage counts to the numbers of stored rows: in a minute in which both sides have a gap, both counts are too low.
-/// An imported instance was counted at its import, not at its start.
-fn recount_usage(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
-    let [started, ended, decided] =
-        [UsageKind::Instance, UsageKind::Ended, UsageKind::Decision].map(|it| it as u8);
-    let counted = format!(
-        "WITH root AS NOT MATERIALIZED (SELECT * FROM process_instance WHERE parent = 0 AND root = key),
-        event (time, kind, definition) AS (
-            SELECT started, {started}, definition FROM root WHERE key NOT IN (SELECT key FROM imported_key)
-            UNION ALL SELECT ended, {ended}, definition FROM root
-            UNION ALL SELECT evaluated, {decided}, root_decision FROM decision_instance)
-        SELECT time / {MINUTE_MS} AS minute, kind, tenant_id, count(*) AS count
-        FROM event LEFT JOIN definition_tenant ON definition_key = definition GROUP BY 1, 2, 3"
-    );
-    for (table, tenant) in [("usage", "NULL"), ("tenant_usage", "u.tenant")] {
-        transaction.execute_batch(&format!(
-            "UPDATE {table} AS u SET count = c.count FROM ({counted}) c
-             WHERE (u.minute, u.kind, u.name) = (c.minute, c.kind, '') AND c.tenant_id IS {tenant} AND u.count < c.count"
-        ))?;
+/// Repeats the deletions that batch operations and the audit log have recorded.
+fn replay_recorded_deletions(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    let keys = |kind: BatchOperationType, action: &str| -> rusqlite::Result<Vec<Key>> {
+        let mut select = transaction.prepare(RECORDED_DELETIONS)?;
+        select.query_map((kind as i32, action), |row| row.get(0))?.collect()
+    };
+    for key in keys(BatchOperationType::DeleteProcessInstance, "delete_instance")? {
+        deletion::delete(transaction, key)?;
+    }
+    for key in keys(BatchOperationType::DeleteDecisionInstance, "delete_decision_instance")? {
+        deletion::delete_evaluation(transaction, key)?;
     }
     Ok(())
 }
 
-/// Reduces the gaps to those that the source has too.
+/// Reduces the gaps to those that the source has too, and to [`Gap::UNVERIFIED`] if the union may be wrong.
 pub(super) fn finish(transaction: &Transaction<'_>, source: &SourceState) -> rusqlite::Result<()> {
+    let (mut coverage, other) = (Coverage::load(transaction)?, &source.coverage);
     let mut deleted = transaction.prepare("SELECT key FROM deleted_definition")?;
     for key in deleted.query_map([], |row| row.get(0))?.collect::<Result<Vec<Key>, _>>()? {
         deleted_definitions::delete(transaction, key)?;
     }
-    deletion::doom_orphans(transaction)?;
-    if !source.coverage.gaps.is_empty() {
-        recount_usage(transaction)?;
+    let mut are_deletions_known = true;
+    if !other.gaps.is_empty() {
+        for gap in coverage.gaps.iter().chain(&other.gaps) {
+            are_deletions_known &= Changes::during(transaction, *gap)?.covered_to >= gap.last;
+        }
+        if !are_deletions_known {
+            replay_recorded_deletions(transaction)?;
+        }
+        undercount::record(transaction, &coverage.gaps, &other.gaps)?;
+        undercount::recount_usage(transaction)?;
     }
-    let mut coverage = Coverage::load(transaction)?;
-    coverage.gaps = coverage.shared_gaps(&source.coverage);
-    if coverage.gaps.is_empty()
-        && !source.coverage.gaps.is_empty()
-        && transaction.prepare(TRUNCATED)?.exists([ElementType::StartEvent as i32])?
-    {
-        coverage.gaps.push(Gap::TRUNCATED);
+    deletion::doom_orphans(transaction)?;
+    coverage.gaps = coverage.shared_gaps(other);
+    if coverage.gaps.is_empty() && !other.gaps.is_empty() {
+        let is_truncated =
+            transaction.prepare(TRUNCATED)?.exists([ElementType::StartEvent as i32])?;
+        if is_truncated || !are_deletions_known {
+            tracing::warn!(is_truncated, are_deletions_known, "the merged history is not verified");
+            coverage.gaps.push(Gap::UNVERIFIED);
+        }
     }
     coverage.store_gaps(transaction)?;
     transaction

@@ -171,6 +171,7 @@ impl Events {
             *batch.process_instances.row(key) = ProcessInstance {
                 definition,
                 parent: Some(0),
+                root: instance,
                 state: Some(0),
                 started: now,
                 ..Default::default()
@@ -292,6 +293,7 @@ impl Events {
             *batch.process_instances.row(key) = ProcessInstance {
                 definition,
                 parent,
+                root: parent,
                 started: now,
                 ended: now,
                 ..Default::default()

@@ -5,6 +5,7 @@ mod events;
 use rand::rngs::SmallRng;
 use rand::{Rng, SeedableRng};
 use rusqlite::types::Value;
+use skep_search::{Condition, Search, Test};
 
 use self::events::{Events, time};
 use super::sections::{Layout, Sink};
@@ -12,8 +13,11 @@ use super::sink::{Chunk, Receiver};
 use crate::batch::{Batch, Watermark};
 use crate::database::Database;
 use crate::error::ViewError;
+use crate::request::StatisticQuery;
 use crate::retention::deletion;
 use crate::schema::coverage::{Coverage, Gap};
+use crate::search::count;
+use crate::statistic::JOBS_TOGETHER;
 
 const SEEDS: u64 = 40;
 
@@ -228,10 +232,6 @@ fn replicas_with_different_gaps_complete_each_other_and_nothing_deleted_returns(
                 is_done = transfer(to, from, true, 150).unwrap().1;
                 assert!(!to.written().unwrap().is_seeding);
             }
-            // The origin of an instance is unknown if its caller is in one gap, and the deletion of that in the other.
-            for database in [to, &whole] {
-                database.transact(|it| it.execute("DELETE FROM retention_origin", [])).unwrap();
-            }
             assert_equal(to, &whole, seed);
         }
     }
@@ -259,7 +259,7 @@ fn a_merge_keeps_packed_rows_packed_and_reports_instances_whose_first_steps_are_
         || first.transact(|it| it.query_row(plain, [], |row| row.get::<_, u64>(0))).unwrap();
     let before = plain();
     transfer(&first, &second, true, usize::MAX).unwrap();
-    assert_eq!((plain(), first.coverage().unwrap().gaps), (before, vec![Gap::TRUNCATED]));
+    assert_eq!((plain(), first.coverage().unwrap().gaps), (before, vec![Gap::UNVERIFIED]));
 }
 
 #[test]
@@ -316,4 +316,79 @@ fn a_merge_recounts_the_usage_of_a_minute_in_which_both_have_a_gap() {
     let sql = "SELECT group_concat(count, ' ' ORDER BY tenant, minute) FROM all_usage";
     let counts: String = first.transact(|it| it.query_row(sql, [], |row| row.get(0))).unwrap();
     assert_eq!(counts, "3 9 2");
+}
+
+/// Writes one transaction, which ends at a position.
+fn write(database: &Database, position: usize, change: impl FnOnce(&mut Batch)) {
+    let mut batch = Batch::default();
+    change(&mut batch);
+    database.write(&batch, watermark(position)).unwrap();
+}
+
+/// Whether the job counts up to a time are reported as incomplete.
+fn is_undercounted(database: &Database, to_ms: i64) -> bool {
+    let field = JOBS_TOGETHER.over.fields().into_iter().find(|it| it.name == "to").unwrap().number;
+    let to = Condition {
+        field,
+        test: Test::In.into(),
+        operands: vec![to_ms.into()],
+        ..Condition::default()
+    };
+    let search = Search { conditions: vec![to], ..Search::default() };
+    let request = StatisticQuery { statistic: JOBS_TOGETHER.name.to_owned(), search, step_ms: 0 };
+    database.read(|it| count::run(it, &request, None)).unwrap().is_incomplete
+}
+
+#[test]
+fn a_count_of_a_minute_of_which_both_sides_have_missed_a_part_is_reported() {
+    for (is_merge, last_minute) in [(true, 1), (false, 1), (true, 2), (false, 2)] {
+        let [first, second] = [(); 2].map(|()| Database::packing());
+        let create = |minute: i64| {
+            move |batch: &mut Batch| {
+                batch.counters.job(7, "pay", minute * 60_000, "").created.add(1, 0)
+            }
+        };
+        [&first, &second].into_iter().for_each(|it| write(it, 1, create(0)));
+        write(&first, 2, create(1));
+        skip(&second, 2);
+        write(&second, 3, create(last_minute));
+        if is_merge {
+            skip(&first, 3);
+        }
+        assert!(transfer(&first, &second, is_merge, usize::MAX).unwrap().1);
+        assert!(first.coverage().unwrap().is_complete());
+        assert_eq!(is_undercounted(&first, 600_000), last_minute == 1, "merge: {is_merge}");
+        assert!(!is_undercounted(&first, 60_000));
+    }
+}
+
+#[test]
+fn a_merge_across_a_gap_without_a_change_log_repeats_the_recorded_deletions_and_says_so() {
+    let [first, second] = [(); 2].map(|()| Database::packing());
+    for database in [&first, &second] {
+        write(database, 1, |batch| {
+            for key in 10..15 {
+                batch.process_instances.row(key).ended = Some(1);
+                batch.imported_keys.entry(key).or_default().instance = Some(key);
+            }
+        });
+    }
+    skip(&first, 2);
+    write(&second, 2, |batch| batch.deleted.extend([10, 11]));
+    let records = "DELETE FROM change_log;
+        INSERT INTO batch_operation (key, kind, ended) VALUES (1, 4, 1), (2, 1, 1);
+        INSERT INTO batch_item (key, operation, item, error_message) VALUES ('a', 1, 10, ''), ('b', 1, 12, 'no'), ('c', 2, 13, '');
+        INSERT INTO audit_log (key, action, entity, reason) VALUES (20, 'delete_instance', '11', NULL), (21, 'delete_instance', '14', 'no')";
+    second.transact(|it| it.execute_batch(records)).unwrap();
+    write(&first, 3, |_| ());
+    skip(&second, 3);
+    for (to, from) in [(&second, &first), (&first, &second)] {
+        transfer(to, from, true, usize::MAX).unwrap();
+        let sql = "SELECT group_concat(key) FROM process_instance";
+        let keys: String = to.transact(|it| it.query_row(sql, [], |row| row.get(0))).unwrap();
+        assert_eq!(
+            (keys.as_str(), to.coverage().unwrap().gaps),
+            ("12,13,14", vec![Gap::UNVERIFIED])
+        );
+    }
 }

@@ -88,12 +88,13 @@ async fn only_rules_delete_and_the_clock_says_when_the_next_is_due() {
     assert!(replica.status_at(7_001).is_due, "behind instances with a longer period");
     assert_eq!(replica.left().len(), 11);
     replica.update(&[rule(7_001, 50_000, 5_000)]);
-    assert!(!replica.status_at(50_000).is_due);
+    assert!(!replica.status_at(12_000).is_due);
+    assert!(replica.status_at(12_001).is_due, "the time of an idle partition does not get old");
     assert_eq!(replica.left(), Vec::from_iter(10..20));
 
     replica.add(21, OTHER, 0, Some(7_500));
     assert!(!replica.status_at(8_000).is_due, "the rate is bounded");
-    assert!(!replica.status_at(8_001).is_due, "an idle partition stays idle");
+    assert!(!replica.status_at(8_001).is_due, "nothing has ended since");
     replica.add(22, OTHER, 0, Some(8_001));
     assert!(replica.status_at(8_001).is_due, "the retention time follows new instances");
     assert!(replica.status_at(5_000).is_set_back);
@@ -131,6 +132,34 @@ fn an_end_that_a_slow_clock_has_stamped_counts_from_the_retention_time() {
     assert_eq!(replica.left(), [11]);
     replica.update(&[rule(61, 50, 50)]);
     assert_eq!(replica.left(), [0; 0]);
+}
+
+#[test]
+fn so_do_audit_entries_evaluations_and_batch_operations() {
+    let mut replica = Replica::new();
+    let rule = |time_ms| RetentionRule { audit_log_ms: 50, ..rule(time_ms, 50, 50) };
+    replica.update(&[rule(1_000)]);
+    let mut batch = Batch::default();
+    batch.audit_log.entry(10).or_default().time = Some(5);
+    batch.batch_operations.entry(11).or_default().ended = Some(5);
+    let row = batch.decision_instances.entry("12-1".to_owned()).or_default();
+    (row.evaluation, row.instance, row.evaluated) = (Some(12), Some(0), Some(5));
+    batch.retention.extend((10..13).map(|key| RetentionEvent::Standalone { key, at: 5 }));
+    replica.write(&batch);
+    for (time_ms, rows) in [(1_050, 1), (1_051, 0)] {
+        replica.update(&[rule(time_ms)]);
+        (0..3).for_each(|_| _ = replica.left());
+        for table in [
+            "audit_log",
+            "batch_operation",
+            "decision_instance",
+            "retention_postponed WHERE key = 10",
+        ] {
+            let sql = format!("SELECT count(*) FROM {table}");
+            let count = replica.database.transact(|it| it.query_row(&sql, [], |row| row.get(0)));
+            assert_eq!(count.ok(), Some(rows), "{table} at {time_ms}");
+        }
+    }
 }
 
 #[test]

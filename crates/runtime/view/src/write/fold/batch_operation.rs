@@ -5,7 +5,7 @@ use skep_protocol::{
     BatchOperationLifecycleIntent as Lifecycle, BatchOperationRecord, BatchOperationType, Key,
 };
 
-use crate::batch::Batch;
+use crate::batch::{Batch, RetentionEvent};
 use crate::entity::BatchItem;
 use crate::entity::state::BatchState;
 
@@ -57,5 +57,8 @@ pub(super) fn fold(batch: &mut Batch, now: i64, intent: Lifecycle, value: &Batch
     row.state = Some(state.number());
     if matches!(state, BatchState::Canceled | BatchState::Completed) {
         row.ended = Some(now);
+        batch
+            .retention
+            .push(RetentionEvent::Standalone { key: value.batch_operation_key, at: now });
     }
 }

@@ -1,8 +1,8 @@
 //! DECISION_EVALUATION: a row for each decision that was evaluated.
 
-use skep_protocol::{DecisionEvaluationIntent, DecisionEvaluationRecord, Key};
+use skep_protocol::{DecisionEvaluationIntent, DecisionEvaluationRecord, Key, NO_KEY};
 
-use crate::batch::Batch;
+use crate::batch::{Batch, RetentionEvent};
 use crate::entity::state::DecisionState;
 
 pub(super) fn fold(
@@ -18,6 +18,9 @@ pub(super) fn fold(
         DecisionEvaluationIntent::Evaluate => return,
     };
     let caller = value.caller.as_deref().cloned().unwrap_or_default();
+    if caller.process_instance_key == NO_KEY {
+        batch.retention.push(RetentionEvent::Standalone { key, at: now });
+    }
     let last = value.evaluated_decisions.len();
     for (decision, number) in value.evaluated_decisions.iter().zip(1..) {
         // A failure ends the evaluation, so it belongs to the last decision.

@@ -120,7 +120,10 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         Payload::BatchOperationLifecycle(intent, value) => {
             batch_operation::fold(batch, now, *intent, value)
         }
-        Payload::Audit(_, entry) => _ = batch.audit_log.entry(key).or_default().copy(entry),
+        Payload::Audit(_, entry) => {
+            batch.audit_log.entry(key).or_default().copy(entry);
+            batch.retention.push(RetentionEvent::Standalone { key, at: entry.time_ms });
+        }
         Payload::HistoryDeletion(intent, value) => deletion::fold(batch, key, *intent, value),
         Payload::Purge(PurgeIntent::Purged, _) => {
             let mut retention = std::mem::take(&mut batch.retention);

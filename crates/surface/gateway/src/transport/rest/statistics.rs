@@ -11,7 +11,7 @@ use crate::error::{GatewayError, Result};
 use crate::json::{Json, saturate};
 use crate::limits::{SERIES_STEP_MIN_MS, SERIES_STEPS_WANTED};
 use crate::service::query::statistics::{Aggregation, Report, activity, reports};
-use crate::service::{Call, Operation as Op, Scope};
+use crate::service::{Call, Caveats, Operation as Op, Scope};
 use crate::transport::http::{OptionalBody, PathKey, Query, Route, Schema, Searchable, scoped};
 
 /// A route that returns a page of a report.
@@ -109,7 +109,7 @@ pub(super) async fn job_totals(
     let groups = scope.aggregate(&Aggregation::read(&reports::JOB_TOTALS, &request)?).await?;
     let all = groups.into_iter().next().unwrap_or_default();
     let [created, completed, failed] = [1, 3, 5].map(|index| activity(&all, index));
-    Ok(Json::of(&JobTotals { created, completed, failed, is_incomplete: false }))
+    Ok(Json::of(&JobTotals { created, completed, failed, is_incomplete: Caveats::is_incomplete() }))
 }
 
 pub(super) async fn usage(call: Call, Query(window): Query<UsageWindow>) -> Result<Json> {
