@@ -88,6 +88,12 @@ pub const ALL: &[Mutation] = &[
     },
     // A replica that got a snapshot lacks the instances that ended before it.
     Mutation { name: "view does not fetch missing history", checker: Some(truth::VIEWS), ..USUAL },
+    // A wrong flag on one broker deletes history on all.
+    Mutation {
+        name: "one broker shortens the retention",
+        checker: Some(truth::RETENTION),
+        ..USUAL
+    },
     // A sink discards new records as duplicates of those that the restore lost.
     Mutation { name: "restore reuses record identities", checker: Some(truth::EXPORTS), ..USUAL },
     // A late completion of a lost job completes another one.

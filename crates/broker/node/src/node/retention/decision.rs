@@ -30,6 +30,12 @@ impl Poll {
         &'a self,
         status: &'a ExpiryStatus,
     ) -> Result<&'a RetentionPeriods, String> {
+        #[cfg(feature = "mutation")]
+        if skep_engine::mutation::is("one broker shortens the retention")
+            && let Some(shortest) = self.settings.values().min_by_key(|it| it.history.usual)
+        {
+            return Ok(shortest);
+        }
         if let Some(periods) = self.unanimous() {
             return Ok(periods);
         }
