@@ -153,6 +153,31 @@ fn a_leader_with_a_slow_clock_expires_nothing_early_after_an_idle_time() {
 }
 
 #[test]
+fn a_leader_with_a_slow_clock_expires_nothing_early_while_a_follower_is_down() {
+    for returns in [false, true] {
+        check(simulate(1, Options::default(), async |world: World| {
+            let (cluster, client, _, leader) = with_history(&world).await;
+            let absent =
+                cluster.brokers().into_iter().find(|it| *it != leader).expect("there are three");
+            sleep(RETENTION / 2).await;
+            cluster.crash(absent, Crash::PowerLoss);
+            cluster.clock(leader).jump(-600_000);
+            sleep(5 * RETENTION).await;
+            let young = end_some(&client).await;
+            let (began, active) = (Instant::now(), client.create(1).await.expect("it is led"));
+            match returns {
+                true => cluster.start(absent).await.expect("it starts"),
+                false => cluster.clock(leader).jump(600_000),
+            }
+            sleep_until(began + RETENTION - Duration::from_secs(15)).await;
+            assert!(instances(&cluster, leader, active).await.is_superset(&young), "{returns}");
+            sleep_until(began + RETENTION + Duration::from_secs(15)).await;
+            assert!(instances(&cluster, leader, active).await.is_disjoint(&young), "{returns}");
+        }));
+    }
+}
+
+#[test]
 fn restarts_do_not_hold_expiry_back_and_an_idle_log_grows_slowly() {
     check(simulate(1, Options::default(), async |world: World| {
         let (cluster, client, _, _) = with_history(&world).await;

@@ -40,7 +40,7 @@ pub(crate) struct RetentionClock {
 }
 
 /// The present value of a time that has run on since an instant.
-fn running((time, at): (i64, Instant)) -> i64 {
+pub(super) fn running((time, at): (i64, Instant)) -> i64 {
     time.saturating_add(millis(at.elapsed()))
 }
 

@@ -7,8 +7,9 @@ use std::sync::Arc;
 
 use rusqlite::Transaction;
 use skep_protocol::RetentionRule;
+use tokio::time::Instant;
 
-use super::clock::RetentionClock;
+use super::clock::{RetentionClock, running};
 use super::periods::RetentionPeriods;
 use super::{Removed, Retention, millis, origin, rules};
 use crate::batch::{Batch, RetentionEvent};
@@ -26,6 +27,8 @@ pub struct ExpiryStatus {
     pub current: Option<(Arc<RetentionPeriods>, i64)>,
     /// The earliest plausible time by this replica's clock, epoch milliseconds.
     pub now_ms: i64,
+    /// The retention time plus the uptime since it was read. No jump of a clock changes it.
+    pub extrapolated_ms: i64,
     /// The retention time should advance: something would expire, an instance has ended after it, or it is old.
     pub is_due: bool,
     /// This replica's clock has been set back behind the retention time, and that has lasted.
@@ -45,6 +48,10 @@ pub(crate) struct Expiry {
     has_ended: bool,
     /// One has ended a step or more after the last update. The time follows, because a slow clock's ends count from it.
     is_overtaken: bool,
+    /// The time of the last rule.
+    rule_ms: i64,
+    /// The base of [`ExpiryStatus::extrapolated_ms`].
+    anchor: Option<(i64, Instant)>,
     status: Option<ExpiryStatus>,
 }
 
@@ -58,6 +65,8 @@ impl Expiry {
             probe: None,
             has_ended: false,
             is_overtaken: false,
+            rule_ms: i64::MIN,
+            anchor: None,
             status: None,
         }
     }
@@ -150,8 +159,18 @@ impl Expiry {
         }
         let is_set_back = current.as_ref().is_some_and(|it| self.clock.is_behind(it.1));
         let sequence = record.sequence;
-        self.status = Some(ExpiryStatus { sequence, current, now_ms, is_due, is_set_back });
+        let extrapolated_ms = current.as_ref().map_or(i64::MIN, |it| self.extrapolate(it.1));
+        self.status =
+            Some(ExpiryStatus { sequence, current, now_ms, extrapolated_ms, is_due, is_set_back });
         Ok(removed)
+    }
+
+    /// A rule is read later than its time. It replaces the anchor only if it is ahead of that or was set back, so that
+    /// those delays do not add up.
+    fn extrapolate(&mut self, rule_ms: i64) -> i64 {
+        let is_set_back = std::mem::replace(&mut self.rule_ms, rule_ms) > rule_ms;
+        self.anchor.take_if(|it| is_set_back || running(*it) < rule_ms);
+        running(*self.anchor.get_or_insert((rule_ms, Instant::now())))
     }
 }
 

@@ -68,7 +68,9 @@ impl Poll {
         }
         // One wrong clock cannot raise the lower median. Among three or more it cannot hold it back either.
         let median_ms = *self.clocks_ms.get(self.clocks_ms.len().checked_sub(1)? / 2)?;
-        let now_ms = status.now_ms.min(median_ms);
+        // Among two it can, so the later clock counts as far as the uptime since an earlier rule confirms it.
+        let confirmed_ms = status.extrapolated_ms.min(*self.clocks_ms.last()?);
+        let now_ms = status.now_ms.min(median_ms.max(confirmed_ms));
         let Some((current, before_ms)) = &status.current else { return Some(periods.rule(now_ms)) };
         if status.is_set_back && self.clocks_ms.iter().all(|it| it < before_ms) {
             return Some(periods.rule(now_ms));
@@ -101,7 +103,15 @@ mod tests {
     /// A period of 10 ms that has applied up to 100 ms.
     fn due() -> ExpiryStatus {
         let current = Some((Arc::new(periods(10)), 100));
-        ExpiryStatus { sequence: 1, current, now_ms: 900, is_due: true, is_set_back: false }
+        let (now_ms, extrapolated_ms) = (900, 150);
+        ExpiryStatus {
+            sequence: 1,
+            current,
+            now_ms,
+            extrapolated_ms,
+            is_due: true,
+            is_set_back: false,
+        }
     }
 
     #[test]
@@ -135,6 +145,8 @@ mod tests {
         assert_eq!(time(&[200, 201, 900], &due(), 3), Some(201));
         assert_eq!(time(&[0, 200, 201], &due(), 3), Some(200));
         assert_eq!(time(&[200, 900], &due(), 3), Some(200));
+        assert_eq!(time(&[0, 900], &due(), 3), Some(150));
+        assert_eq!(time(&[0, 120], &due(), 3), Some(120));
         assert_eq!((time(&[900], &due(), 3), time(&[900], &due(), 1)), (None, Some(900)));
         let behind = ExpiryStatus { now_ms: 5, is_due: false, is_set_back: true, ..due() };
         assert_eq!((time(&[5, 6, 200], &behind, 3), time(&[5, 6, 7], &behind, 3)), (None, Some(5)));

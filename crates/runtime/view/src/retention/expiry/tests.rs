@@ -100,6 +100,16 @@ async fn only_rules_delete_and_the_clock_says_when_the_next_is_due() {
     assert!(replica.status_at(5_000).is_set_back);
 }
 
+#[tokio::test(start_paused = true)]
+async fn the_extrapolated_time_follows_the_uptime_and_a_rule_that_is_ahead_or_set_back() {
+    let mut replica = Replica::new();
+    for (rule_ms, expected_ms) in [(1_000, 1_000), (1_050, 1_100), (5_000, 5_000), (10, 10)] {
+        replica.update(&[rule(rule_ms, 50, 50)]);
+        assert_eq!(replica.status_at(900_000).extrapolated_ms, expected_ms);
+        tokio::time::advance(Duration::from_millis(100)).await;
+    }
+}
+
 #[test]
 fn a_replica_that_skips_a_short_period_deletes_the_same() {
     let (short, long) = (rule(100, 10, 10), rule(110, 1_000, 1_000));
