@@ -237,6 +237,8 @@ skep_protocol::messages! {
         pub owners: Vec<DocumentOwner> = 27,
         /// For a delta transfer: the next chunk.
         pub delta: Option<Box<DeltaChunk>> = 28,
+        /// For retained instances: a checksum of the keys that `total` counts, in any order.
+        pub checksum: u64 = 29,
     }
 
     /// The changes after a position.

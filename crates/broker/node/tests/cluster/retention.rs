@@ -10,8 +10,8 @@ use skep_env::SystemClock;
 use skep_node::{BrokerConfig, RunningNode};
 use skep_search::Search;
 use skep_view::{
-    DatabaseLocation, RetentionTime, SearchQuery, VIEW_FOLDER, View, ViewConfig, ViewQuery,
-    ViewRequest,
+    DatabaseLocation, History, RetentionTime, SearchQuery, VIEW_FOLDER, View, ViewConfig,
+    ViewQuery, ViewRequest,
 };
 
 use crate::support::*;
@@ -50,7 +50,7 @@ impl Cluster {
         &self.brokers[&id].0
     }
 
-    async fn start_broker(&mut self, id: u32, period: Duration) {
+    async fn start_broker(&mut self, id: u32, period: impl Into<History>) {
         let data = self.folder.path().join(id.to_string());
         let place = DatabaseLocation::Folder(data.join(VIEW_FOLDER));
         let time = RetentionTime::Wall(Arc::new(SystemClock));
@@ -76,7 +76,7 @@ impl Cluster {
         }
     }
 
-    async fn restart(&mut self, id: u32, period: Duration) {
+    async fn restart(&mut self, id: u32, period: impl Into<History>) {
         self.stop_broker(id).await;
         self.start_broker(id, period).await;
         until_ready(self.brokers.values().map(|it| &it.0)).await;
@@ -84,7 +84,12 @@ impl Cluster {
 
     /// Ends an instance, and returns a position after that.
     async fn work(&self) -> u64 {
-        let key = instance_of(create(self.node(0), 1).await.unwrap());
+        self.work_on("one_task").await
+    }
+
+    async fn work_on(&self, process_id: &str) -> u64 {
+        let created = self.node(0).submit(1, create_command_for(process_id), TIMEOUT).await;
+        let key = instance_of(created.unwrap());
         complete_all(self.node(0), 1, &[key]).await;
         let mut position = 0;
         for (node, _) in self.brokers.values() {
@@ -174,5 +179,27 @@ async fn what_one_broker_has_expired_below_level_5_comes_back_from_the_others() 
         cluster.restart(id, LONG).await;
     }
     cluster.until_instances(position, 1).await;
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn brokers_that_have_each_expired_other_instances_below_level_5_complete_each_other() {
+    let mut cluster = Cluster::start_at(FeatureLevel::V4, LONG).await;
+    let (processes, mut position) = (["order", "invoice", "claim"], 0);
+    for (id, process_id) in (0..).zip(processes) {
+        let of_processes = [(process_id.to_owned(), LONG)].into();
+        cluster.restart(id, History { of_processes, ..SHORT.into() }).await;
+    }
+    for process_id in processes {
+        deploy_as(cluster.node(0), process_id).await;
+        position = cluster.work_on(process_id).await;
+    }
+    cluster.until_instances(position, 1).await;
+
+    cluster.max_feature_level = FeatureLevel::LATEST;
+    for id in [2, 1, 0] {
+        cluster.restart(id, LONG).await;
+    }
+    cluster.until_instances(position, 3).await;
     cluster.stop().await;
 }

@@ -172,7 +172,12 @@ impl TestCluster {
 
 /// Deploys the process.
 pub(crate) async fn deploy_to(node: &RunningNode) {
-    let content = Bytes::from(MODEL);
+    deploy_as(node, "one_task").await;
+}
+
+/// Deploys the process under another id.
+pub(crate) async fn deploy_as(node: &RunningNode, process_id: &str) {
+    let content = Bytes::from(MODEL.replace("one_task", process_id));
     let resource = ResourceRecord { name: "one.bpmn".to_owned(), content };
     let value = DeploymentRecord { resources: vec![resource], ..DeploymentRecord::default() };
     let command = Command::new(NO_KEY, Payload::Deployment(DeploymentIntent::Create, value));
@@ -226,8 +231,12 @@ pub(crate) async fn eventually<T: std::fmt::Debug>(
 
 /// A command that starts an instance.
 pub(crate) fn create_command() -> Command {
+    create_command_for("one_task")
+}
+
+pub(crate) fn create_command_for(process_id: &str) -> Command {
     let value = ProcessInstanceCreationRecord {
-        bpmn_process_id: "one_task".to_owned(),
+        bpmn_process_id: process_id.to_owned(),
         version: -1,
         ..ProcessInstanceCreationRecord::default()
     };

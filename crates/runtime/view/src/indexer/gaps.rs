@@ -87,17 +87,17 @@ impl Indexer<'_> {
             sources: &partition.sources,
             position: self.place.position,
             coverage: partition.coverage(),
-            audited: (donor.method == Method::AuditedCopy).then_some(&partition.database),
+            audited: donor.method.is_audited().then_some((partition, donor.method)),
         };
         let fetch = async {
             let peer = fetcher.peer(node);
             let response = peer.until_ready().await?;
             match donor.method {
-                Method::Merge if before.is_seeding => Err(FetchError::Unavailable),
+                Method::Merge | Method::Union if before.is_seeding => Err(FetchError::Unavailable),
                 Method::Merge => {
                     DeltaFetcher { view, partition, peer }.run(true).await.map(|()| End::Changed)
                 }
-                Method::Copy | Method::AuditedCopy => {
+                Method::Copy | Method::AuditedCopy | Method::Union => {
                     fetcher.copy(node, &response).await.map(End::Replaced)
                 }
             }
@@ -114,7 +114,7 @@ impl Indexer<'_> {
         tracing::warn!(partition = partition.number, node, %reason, "cannot fetch missing history from this peer");
         repair.failed(donor, &reason);
         self.repair = Box::pin(repair.find_donor());
-        if donor.method == Method::Merge {
+        if matches!(donor.method, Method::Merge | Method::Union) {
             self.reload()?;
         }
         Ok(None)

@@ -19,9 +19,8 @@ pub(crate) fn finish(database: &Database) -> Result<(), ViewError> {
     database.transact(|it| it.execute_batch("UPDATE place SET unaudited = NULL"))
 }
 
-/// Whether a copy has every count and every unexpired instance of the local database. Both may have unrecorded gaps.
-pub(crate) fn includes(copy: &Database, local: &Database) -> Result<bool, ViewError> {
-    let since = copy.since()?;
+/// Whether a copy has every count of the local database. Both may have unrecorded gaps.
+pub(crate) fn includes_counts(copy: &Database, local: &Database) -> Result<bool, ViewError> {
     let compare = |copy: &Connection, local: &Connection| {
         // Not by assignee: only one of them may have pseudonyms.
         let mut counted = copy.prepare(
@@ -34,6 +33,15 @@ pub(crate) fn includes(copy: &Database, local: &Database) -> Result<bool, ViewEr
                 return Ok(false);
             }
         }
+        Ok(true)
+    };
+    copy.transact(|copy| Ok(local.transact(|local| compare(copy, local))))?
+}
+
+/// Whether a copy has every unexpired instance of the local database.
+pub(crate) fn includes_instances(copy: &Database, local: &Database) -> Result<bool, ViewError> {
+    let since = copy.since()?;
+    let compare = |copy: &Connection, local: &Connection| {
         let mut known = copy.prepare("SELECT 1 FROM process_instance WHERE key = ?")?;
         let mut keys =
             local.prepare("SELECT key FROM process_instance WHERE coalesce(ended > ?, 1)")?;

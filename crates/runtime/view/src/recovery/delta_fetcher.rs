@@ -4,7 +4,9 @@ use metrics::counter;
 use tokio::time::Instant;
 
 use super::peer::{FetchError, Peer};
+use super::union;
 use crate::batch::{Batch, Watermark};
+use crate::database::Database;
 use crate::delta::progress::Progress;
 use crate::delta::sections::Layout;
 use crate::delta::sink::{Chunk, Receiver};
@@ -38,6 +40,20 @@ fn local(error: ViewError) -> FetchError {
     if is_final { FetchError::Local(error) } else { error.into() }
 }
 
+fn publish(partition: &Partition) -> Result<(), ViewError> {
+    partition.reload_coverage()?;
+    partition.publish(&Batch::default(), partition.database.written()?)
+}
+
+/// Adds the rows of a partition's database to a downloaded copy. That database may advance, also after an error.
+pub(super) fn unite(copy: &Database, partition: &Partition) -> Result<(), FetchError> {
+    let seeding = Watermark { is_seeding: true, ..partition.database.written().map_err(local)? };
+    // A search that is running must fail.
+    partition.publish(&Batch::default(), seeding).map_err(local)?;
+    let result = union::unite(copy, &partition.database);
+    publish(partition).and(result).map_err(local)
+}
+
 impl DeltaFetcher<'_> {
     /// Copies the rows that changed after the database's position. With `merges`, it then fills the recorded gaps.
     pub(crate) async fn run(&self, merges: bool) -> Result<(), FetchError> {
@@ -58,7 +74,7 @@ impl DeltaFetcher<'_> {
             let begin = if is_behind { Receiver::catch_up } else { Receiver::merge };
             let receiver = database.transact(|it| begin(it, written, &source)).map_err(local)?;
             let replaced = self.transfer(receiver, written, &source).await;
-            self.publish().map_err(local)?;
+            publish(self.partition).map_err(local)?;
             match replaced? {
                 Some(next) => source = next,
                 None if is_behind => {}
@@ -121,10 +137,5 @@ impl DeltaFetcher<'_> {
     async fn request(&self, query: DeltaQuery) -> Result<DeltaChunk, FetchError> {
         let mut response = self.peer.query(ViewQuery::Delta(query)).await?;
         response.delta.take().map(|it| *it).ok_or_else(|| FetchError::of(response))
-    }
-
-    fn publish(&self) -> Result<(), ViewError> {
-        self.partition.reload_coverage()?;
-        self.partition.publish(&Batch::default(), self.partition.database.written()?)
     }
 }

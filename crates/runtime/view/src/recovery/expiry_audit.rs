@@ -1,8 +1,11 @@
 //! The expiry audit: finds instances that a replica has expired by its own settings, before the retention was replicated.
 //!
-//! The number of root instances that ended in a range of time, and that the rules keep, only falls. So a replica that has
-//! read at least as far as another one and has more of them holds history that the other one lacks.
+//! The set of root instances that ended in a range of time, and that the rules keep, only shrinks. So a replica that has
+//! read at least as far as another one, and has a different set that is no smaller, holds history that the other one lacks.
+//! Of two replicas that differ, only the one with the lower count and checksum fetches. The other stays ready, and
+//! compares again afterwards.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -26,7 +29,7 @@ const NEXT_RANGE: &str = "SELECT coalesce((SELECT ended FROM process_instance IN
 pub(super) struct ExpiryAudit {
     view: View,
     partition: Arc<Partition>,
-    /// For each replica, the time up to which it has no more than this one.
+    /// For each replica, the time up to which it has the same instances.
     compared_ms: BTreeMap<u32, i64>,
 }
 
@@ -84,10 +87,11 @@ impl ExpiryAudit {
             if other.problem.is_some() || self.next_range(after_ms).ok()??.1 != record {
                 return None;
             }
-            if other.total > own.total {
-                return Some(true);
+            match (other.total, other.checksum).cmp(&(own.total, own.checksum)) {
+                Ordering::Greater => return Some(true),
+                Ordering::Less => return None,
+                Ordering::Equal => _ = self.compared_ms.insert(node, until_ms),
             }
-            self.compared_ms.insert(node, until_ms);
         }
     }
 }

@@ -9,11 +9,12 @@ use skep_env::knob;
 use skep_protocol::PartitionId;
 use tokio::time::{Instant, sleep};
 
-use super::audit;
 use super::delta_fetcher::{DeltaFetcher, base_position};
 use super::download::Download;
 use super::peer::{FetchError, Peer};
-use crate::database::{Database, Replacement};
+use super::repair::Method;
+use super::{audit, delta_fetcher};
+use crate::database::Replacement;
 use crate::delta::progress::Progress;
 use crate::error::ViewError;
 use crate::files::has_room;
@@ -36,8 +37,8 @@ pub(crate) struct Fetcher<'a> {
     pub(crate) position: u64,
     /// The copy has to include it, or replacing the local database would lose history.
     pub(crate) coverage: Coverage,
-    /// The copy has to include its rows.
-    pub(crate) audited: Option<&'a Database>,
+    /// The copy has to include the rows of this partition's database; for [`Method::Union`] they are added to it.
+    pub(crate) audited: Option<(&'a Partition, Method)>,
 }
 
 /// The result of a fetch.
@@ -204,10 +205,18 @@ impl Fetcher<'_> {
         if written.position < self.position || written.is_seeding {
             return Err(FetchError::Unavailable);
         }
-        if !database.coverage()?.includes(&self.coverage)
-            || !self.audited.map_or(Ok(true), |local| audit::includes(&database, local))?
-        {
+        if !database.coverage()?.includes(&self.coverage) {
             return Err(FetchError::Lacking);
+        }
+        if let Some((local, method)) = self.audited {
+            if !audit::includes_counts(&database, &local.database)? {
+                return Err(FetchError::Lacking);
+            }
+            match audit::includes_instances(&database, &local.database)? {
+                true => {}
+                false if method == Method::Union => delta_fetcher::unite(&database, local)?,
+                false => return Err(FetchError::Lacking),
+            }
         }
         database.flush_wal()?;
         let partition = self.partition;

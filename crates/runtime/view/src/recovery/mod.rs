@@ -11,3 +11,4 @@ pub(crate) mod repair;
 pub(crate) mod restored;
 mod salvage;
 pub(crate) mod seeding;
+pub(crate) mod union;

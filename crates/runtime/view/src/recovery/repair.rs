@@ -53,8 +53,16 @@ pub(crate) enum Method {
     Copy,
     /// The same, after a comparison: only its counts say that it has more.
     AuditedCopy,
+    /// The same, with the local instances that it lacks added: each has expired some by its own settings.
+    Union,
     /// Its rows are added, because it lacks other history or the disk has no room for its database.
     Merge,
+}
+
+impl Method {
+    pub(crate) fn is_audited(self) -> bool {
+        matches!(self, Self::AuditedCopy | Self::Union)
+    }
 }
 
 impl Repair {
@@ -77,7 +85,7 @@ impl Repair {
     /// A copy did not arrive, or was rejected by the audit.
     pub(crate) fn failed(&mut self, donor: Donor, reason: &FetchError) {
         self.failed = Some((donor.node, Instant::now()));
-        if donor.method == Method::AuditedCopy && matches!(reason, FetchError::Lacking) {
+        if donor.method.is_audited() && matches!(reason, FetchError::Lacking) {
             self.rejected.insert(donor.node);
         }
     }
@@ -143,18 +151,14 @@ impl Repair {
                 .sources
                 .lock()
                 .responded(node, can_merge || (includes && coverage.gaps != own.gaps));
-            let by_audit = coverage == own;
-            let has_more = includes
-                && (!by_audit
-                    || self.has_counted_more(peers, node).await == Some(true)
-                    || (audits_expiry
-                        && !self.rejected.contains(&node)
-                        && self.expiry_audit.has_more(peers, node).await == Some(true)));
-            let method = match has_more && has_room(self.view.free_bytes(), bytes) {
-                true if by_audit => Some(Method::AuditedCopy),
-                true => Some(Method::Copy),
-                false => can_merge.then_some(Method::Merge),
+            let copy = if coverage == own {
+                self.audit(peers, node, audits_expiry).await
+            } else {
+                includes.then_some(Method::Copy)
             };
+            let has_more = copy.is_some();
+            let copy = copy.filter(|_| has_room(self.view.free_bytes(), bytes));
+            let method = copy.or(can_merge.then_some(Method::Merge));
             donors.extend(method.map(|method| Donor { node, method }));
             is_outdone |= has_more;
             if has_more || can_merge {
@@ -174,6 +178,19 @@ impl Repair {
             self.expiry_audit.finish_if_done(&nodes);
         }
         (donors, is_outdone)
+    }
+
+    /// How to fetch from a replica with the same coverage, if an audit finds that it has more.
+    async fn audit(&mut self, peers: &dyn PeerViews, node: u32, expiry: bool) -> Option<Method> {
+        if self.has_counted_more(peers, node).await == Some(true) {
+            return Some(Method::AuditedCopy);
+        }
+        // An unrecorded gap may hide a deletion, which a union would undo.
+        let has_no_gap = self.unaudited.is_none() || self.audited.contains(&node);
+        if !expiry || !has_no_gap || self.rejected.contains(&node) {
+            return None;
+        }
+        self.expiry_audit.has_more(peers, node).await?.then_some(Method::Union)
     }
 
     /// Compares a replica's usage total with the local ones before and after its position. `None` if that is inconclusive.

@@ -42,19 +42,20 @@ fn all(
     Ok(true)
 }
 
-/// Counts the retained roots of a range, up to the query's limit.
+/// The number and the checksum of the retained roots of a range, up to the query's limit.
 pub(crate) fn count(
     connection: &Connection,
     query: &RetainedQuery,
 ) -> Result<ViewResponse, ViewError> {
     let snapshot = connection.unchecked_transaction()?;
     let position = snapshot.query_row("SELECT position FROM place", [], |row| row.get(0))?;
-    let mut total = 0;
-    all(&snapshot, &query.record, (query.after_ms, query.until_ms), |_| {
+    let (mut total, mut checksum) = (0, 0u64);
+    all(&snapshot, &query.record, (query.after_ms, query.until_ms), |key| {
         total += 1;
+        checksum = checksum.wrapping_add(crc32c::crc32c(&key.to_le_bytes()).into());
         Ok(total < query.limit)
     })?;
-    Ok(ViewResponse { position, total, ..ViewResponse::default() })
+    Ok(ViewResponse { position, total, checksum, ..ViewResponse::default() })
 }
 
 /// Whether a copy has each root of the local database that its own rules retain. True if it has no rules.

@@ -238,6 +238,37 @@ fn replicas_with_different_gaps_complete_each_other_and_nothing_deleted_returns(
 }
 
 #[test]
+fn a_union_has_what_either_side_has_expired_and_nothing_that_was_deleted_since() {
+    for seed in 0..SEEDS {
+        let (mut random, mut events) = (SmallRng::seed_from_u64(seed), Events::new(seed));
+        let [whole, local, copy] = [(); 3].map(|()| Database::packing());
+        events.add(90);
+        let end = events.settle();
+        for (database, half) in [(&local, 0), (&copy, 1)] {
+            read(database, &events, end, &mut random);
+            let expire_half = |it: &rusqlite::Transaction<'_>| {
+                let mut roots =
+                    it.prepare("SELECT key FROM process_instance WHERE key = root ORDER BY key")?;
+                let roots =
+                    roots.query_map([], |row| row.get(0))?.collect::<Result<Vec<_>, _>>()?;
+                assert!(roots.len() >= 2, "seed {seed}");
+                roots.into_iter().skip(half).step_by(2).try_for_each(|key| deletion::doom(it, key))
+            };
+            database.transact(expire_half).unwrap();
+        }
+        if seed % 4 != 0 {
+            events.add(30);
+            events.delete();
+        }
+        for database in [&whole, &copy] {
+            read(database, &events, events.all.len(), &mut random);
+        }
+        crate::recovery::union::unite(&copy, &local).unwrap();
+        assert_equal(&copy, &whole, seed);
+    }
+}
+
+#[test]
 fn a_merge_keeps_packed_rows_packed_and_reports_instances_whose_first_steps_are_lost() {
     let (mut random, mut events) = (SmallRng::seed_from_u64(0), Events::new(0));
     let [first, second] = [(); 2].map(|()| Database::packing());
