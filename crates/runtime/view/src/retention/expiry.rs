@@ -165,11 +165,12 @@ impl Expiry {
         Ok(removed)
     }
 
-    /// A rule is read later than its time. It replaces the anchor only if it is ahead of that or was set back, so that
-    /// those delays do not add up.
+    /// A rule is read later than its time. The anchor stays while it is a little ahead of each new rule, so that those
+    /// delays do not add up, and neither does the drift of the uptime.
     fn extrapolate(&mut self, rule_ms: i64) -> i64 {
-        let is_set_back = std::mem::replace(&mut self.rule_ms, rule_ms) > rule_ms;
-        self.anchor.take_if(|it| is_set_back || running(*it) < rule_ms);
+        let is_new = std::mem::replace(&mut self.rule_ms, rule_ms) != rule_ms;
+        let close_ms = rule_ms..=rule_ms.saturating_add(millis(RETENTION_IDLE_STEP_MIN));
+        self.anchor.take_if(|it| is_new && !close_ms.contains(&running(*it)));
         running(*self.anchor.get_or_insert((rule_ms, Instant::now())))
     }
 }

@@ -69,8 +69,10 @@ impl Poll {
         // One wrong clock cannot raise the lower median. Among three or more it cannot hold it back either.
         let median_ms = *self.clocks_ms.get(self.clocks_ms.len().checked_sub(1)? / 2)?;
         // Among two it can, so the later clock counts as far as the uptime since an earlier rule confirms it.
-        let confirmed_ms = status.extrapolated_ms.min(*self.clocks_ms.last()?);
-        let now_ms = status.now_ms.min(median_ms.max(confirmed_ms));
+        let now_ms = status.now_ms.min(match self.clocks_ms[..] {
+            [earlier_ms, later_ms] => status.extrapolated_ms.min(later_ms).max(earlier_ms),
+            _ => median_ms,
+        });
         let Some((current, before_ms)) = &status.current else { return Some(periods.rule(now_ms)) };
         if status.is_set_back && self.clocks_ms.iter().all(|it| it < before_ms) {
             return Some(periods.rule(now_ms));
@@ -146,6 +148,7 @@ mod tests {
         assert_eq!(time(&[0, 200, 201], &due(), 3), Some(200));
         assert_eq!(time(&[200, 900], &due(), 3), Some(200));
         assert_eq!(time(&[0, 900], &due(), 3), Some(150));
+        assert_eq!(time(&[120, 121, 900], &due(), 3), Some(121));
         assert_eq!(time(&[0, 120], &due(), 3), Some(120));
         assert_eq!((time(&[900], &due(), 3), time(&[900], &due(), 1)), (None, Some(900)));
         let behind = ExpiryStatus { now_ms: 5, is_due: false, is_set_back: true, ..due() };

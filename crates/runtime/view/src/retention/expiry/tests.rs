@@ -101,13 +101,17 @@ async fn only_rules_delete_and_the_clock_says_when_the_next_is_due() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_extrapolated_time_follows_the_uptime_and_a_rule_that_is_ahead_or_set_back() {
+async fn the_extrapolated_time_follows_the_uptime_and_a_rule_that_is_ahead_or_far_behind() {
     let mut replica = Replica::new();
     for (rule_ms, expected_ms) in [(1_000, 1_000), (1_050, 1_100), (5_000, 5_000), (10, 10)] {
         replica.update(&[rule(rule_ms, 50, 50)]);
         assert_eq!(replica.status_at(900_000).extrapolated_ms, expected_ms);
         tokio::time::advance(Duration::from_millis(100)).await;
     }
+    tokio::time::advance(Duration::from_secs(60)).await;
+    assert_eq!(replica.status_at(900_000).extrapolated_ms, 60_110);
+    replica.update(&[rule(50_000, 50, 50)]);
+    assert_eq!(replica.status_at(900_000).extrapolated_ms, 50_000, "the uptime has drifted");
 }
 
 #[test]
