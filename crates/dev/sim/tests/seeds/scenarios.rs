@@ -225,6 +225,11 @@ fn the_donor_is_down_while_a_view_on_a_full_disk_waits() {
 }
 
 #[test]
+fn an_unreadable_view_is_intact_again_while_no_replica_can_send_one() {
+    holds("an-unreadable-view-is-intact-again-while-no-replica-can-send-one");
+}
+
+#[test]
 fn a_learner_with_the_newest_log_does_not_block_an_election() {
     holds("a-learner-has-the-newest-log");
 }

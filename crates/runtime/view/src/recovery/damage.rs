@@ -5,17 +5,18 @@
 //!
 //! 1. Verify the file again. The error may have been transient.
 //! 2. Rebuild it from the log, if that is still complete, and the file is damaged for certain.
-//! 3. Fetch the database of another replica.
+//! 3. Fetch the database of another replica. A file that was only unreadable is verified again meanwhile.
 //! 4. [Salvage](super::salvage) its readable rows. If any are lost, the file is kept for good.
 //!
 //! Otherwise the view stays stopped, and an operator decides.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use metrics::counter;
 use parking_lot::Mutex;
 use skep_feed::{Feed, News, Place};
-use skep_protocol::FeatureLevel;
+use skep_protocol::{FeatureLevel, PartitionId};
 use tokio::time::sleep;
 
 use super::fetcher::{Fetched, Fetcher};
@@ -24,7 +25,7 @@ use crate::blocking;
 use crate::database::{Database, Replacement};
 use crate::error::ViewError;
 use crate::files::{self, StagedFile, has_room};
-use crate::limits::{MAINTENANCE_PAUSE, REVERIFY_PAUSE};
+use crate::limits::{MAINTENANCE_PAUSE, RECOVERY_RETRY_PAUSE, REVERIFY_PAUSE};
 use crate::packed::integrity::undecodable;
 use crate::schema::coverage::{Coverage, Gap};
 use crate::view::View;
@@ -44,31 +45,39 @@ pub(crate) async fn recover(
     unless_ended(feed, sleep(REVERIFY_PAUSE)).await?;
     let damage = match unless_ended(feed, blocking::run(move || verify(&file, level))).await? {
         Err(damage) if damage.is_suspect() => damage,
-        verified => {
-            verified?;
-            tracing::warn!(
-                partition,
-                "a read of the view failed, but its database is intact; check the disk"
-            );
-            return Ok(());
-        }
+        verified => return verified.map(|()| warn_intact(partition)),
     };
     // The acknowledged log may be only in a cache, or about to be compacted. A file that may be intact is worth more.
     let (source, aside) = if damage.is_damage() && has_whole_log(feed).await? {
         feed.rewind();
         ("the log", files::set_aside(&path, files::DAMAGED)?)
-    } else if let Some(copy) = fetch(view, feed, coverage).await? {
-        let aside = files::set_aside(&path, files::DAMAGED)?;
-        copy.install(&path)?;
-        ("another replica", aside)
-    } else if damage.is_damage() {
-        replace_by_salvage(view, feed, &path).await.map_err(|cause| match cause {
-            ViewError::Closed => cause,
-            cause => unrecoverable(&path, &cause),
-        })?
     } else {
-        // Its rows may all be readable again later, so none is given up.
-        return Err(unrecoverable(&path, &damage));
+        let in_use = Arc::default();
+        let copy = tokio::select! {
+            biased;
+            copy = fetch(view, feed, coverage) => copy?,
+            () = until_intact(&path, level, &in_use), if !damage.is_damage() => {
+                warn_intact(partition);
+                return Ok(());
+            }
+        };
+        // A verification may still have the file open.
+        drop(unless_ended(feed, in_use.lock()).await?);
+        match copy {
+            Some(copy) => {
+                let aside = files::set_aside(&path, files::DAMAGED)?;
+                copy.install(&path)?;
+                ("another replica", aside)
+            }
+            None if damage.is_damage() => {
+                replace_by_salvage(view, feed, &path).await.map_err(|cause| match cause {
+                    ViewError::Closed => cause,
+                    cause => unrecoverable(&path, &cause),
+                })?
+            }
+            // Its rows may all be readable again later, so none is given up.
+            None => return Err(unrecoverable(&path, &damage)),
+        }
     };
     counter!("skep_view_damaged_total", "partition" => partition.to_string()).increment(1);
     tracing::error!(
@@ -79,6 +88,28 @@ pub(crate) async fn recover(
         "the view's database was damaged, and is replaced; check the disk"
     );
     Ok(())
+}
+
+fn warn_intact(partition: PartitionId) {
+    tracing::warn!(
+        partition,
+        "a read of the view failed, but its database is intact; check the disk"
+    );
+}
+
+/// Resolves when a verification passes. Each holds `in_use` until it has closed the file, also if the future is dropped.
+async fn until_intact(path: &Path, level: FeatureLevel, in_use: &Arc<tokio::sync::Mutex<()>>) {
+    loop {
+        sleep(RECOVERY_RETRY_PAUSE).await;
+        let (file, guard) = (path.to_owned(), in_use.clone().lock_owned().await);
+        let verified = blocking::run(move || {
+            let _guard = guard;
+            verify(&file, level)
+        });
+        if verified.await.is_ok() {
+            return;
+        }
+    }
 }
 
 fn unrecoverable(path: &Path, cause: &ViewError) -> ViewError {
@@ -192,8 +223,6 @@ async fn purge_position_from(feed: &mut dyn Feed, position: u64) -> Result<u64, 
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use super::*;
     use crate::batch::variables::Identity;
     use crate::batch::{Batch, Watermark};
