@@ -68,7 +68,7 @@ pub enum ViewQuery {
     /// A chunk of the rows that a replica lacks.
     #[prost(message, tag = "24")]
     Delta(DeltaQuery),
-    /// The number of retained root instances that ended in a range of time, in `total`.
+    /// The retained root instances that ended in a range of time, in `keys` and `ends_ms`.
     #[prost(message, tag = "25")]
     Retained(RetainedQuery),
 }
@@ -237,8 +237,8 @@ skep_protocol::messages! {
         pub owners: Vec<DocumentOwner> = 27,
         /// For a delta transfer: the next chunk.
         pub delta: Option<Box<DeltaChunk>> = 28,
-        /// For retained instances: a checksum of the keys that `total` counts, in any order.
-        pub checksum: u64 = 29,
+        /// For retained instances: when each of `keys` ended. They are sorted by that, then by key.
+        pub ends_ms: Vec<u64> = 29,
     }
 
     /// The changes after a position.

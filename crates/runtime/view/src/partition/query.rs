@@ -62,7 +62,7 @@ impl Partition {
             }
             Some(ViewQuery::Documents(query)) => documents::run(connection, query),
             Some(ViewQuery::Usage(minute)) => count::usage(connection, *minute),
-            Some(ViewQuery::Retained(query)) => retained::count(connection, query),
+            Some(ViewQuery::Retained(query)) => retained::list(connection, query),
             // These do not read the database.
             Some(ViewQuery::Copy(_) | ViewQuery::Delta(_) | ViewQuery::Inventory(())) | None => {
                 Err(ViewError::Unknown)

@@ -11,6 +11,7 @@ use crate::delta::progress::Progress;
 use crate::delta::sections::Layout;
 use crate::delta::sink::{Chunk, Receiver};
 use crate::error::ViewError;
+use crate::files::has_room;
 use crate::limits::ROWS_REMOVED_MIN;
 use crate::partition::Partition;
 use crate::request::{DeltaChunk, DeltaQuery, SourceState, ViewQuery};
@@ -46,12 +47,12 @@ fn publish(partition: &Partition) -> Result<(), ViewError> {
 }
 
 /// Adds the rows of a partition's database to a downloaded copy. That database may advance, also after an error.
-pub(super) fn unite(copy: &Database, partition: &Partition) -> Result<(), FetchError> {
+pub(super) fn unite(view: &View, copy: &Database, partition: &Partition) -> Result<(), FetchError> {
     let seeding = Watermark { is_seeding: true, ..partition.database.written().map_err(local)? };
     // A search that is running must fail.
     partition.publish(&Batch::default(), seeding).map_err(local)?;
-    let result = union::unite(copy, &partition.database);
-    publish(partition).and(result).map_err(local)
+    let result = union::unite(copy, &partition.database, &|| has_room(view.free_bytes(), 0));
+    if publish(partition).and(result).map_err(local)? { Ok(()) } else { Err(FetchError::NoRoom) }
 }
 
 impl DeltaFetcher<'_> {

@@ -1,21 +1,21 @@
 //! The expiry audit: finds instances that a replica has expired by its own settings, before the retention was replicated.
 //!
 //! The set of root instances that ended in a range of time, and that the rules keep, only shrinks. So a replica that has
-//! read at least as far as another one, and has a different set that is no smaller, holds history that the other one lacks.
-//! Of two replicas that differ, only the one with the lower count and checksum fetches. The other stays ready, and
-//! compares again afterwards.
+//! read at least as far as another one, and has a root that the other one lacks, holds history that the other has expired.
+//! Of two replicas that differ, only the one that lacks the earliest such root fetches. That is a total order, so one
+//! replica always stays ready. It compares again afterwards.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rusqlite::OptionalExtension;
-use skep_protocol::RetentionRecord;
+use skep_protocol::{Key, RetentionRecord};
 
 use crate::error::ViewError;
 use crate::limits::{INSTANCES_AUDITED_AT_ONCE, REPAIR_QUERY_TIMEOUT};
 use crate::partition::Partition;
-use crate::request::{RetainedQuery, ViewQuery, ViewRequest};
+use crate::request::{RetainedQuery, ViewQuery, ViewRequest, ViewResponse};
 use crate::retention::rules;
 use crate::view::View;
 use crate::view::peers::PeerViews;
@@ -81,16 +81,44 @@ impl ExpiryAudit {
             };
             let own = self.view.execute(number, request(0, u64::MAX), 0, REPAIR_QUERY_TIMEOUT);
             let own = own.await.ok()?;
-            let query = request(own.position, own.total + 1);
+            let query = request(own.position, own.keys.len() as u64 + 1);
             let other = peers.ask(node, number, query, REPAIR_QUERY_TIMEOUT).await?;
-            // A later rule may have expired rows before they were counted.
+            // A later rule may have expired rows before they were listed.
             if other.problem.is_some() || self.next_range(after_ms).ok()??.1 != record {
                 return None;
             }
-            match (other.total, other.checksum).cmp(&(own.total, own.checksum)) {
-                Ordering::Greater => return Some(true),
-                Ordering::Less => return None,
+            match roots(&other).cmp(roots(&own)) {
+                Ordering::Less => return Some(true),
+                Ordering::Greater => return None,
                 Ordering::Equal => _ = self.compared_ms.insert(node, until_ms),
+            }
+        }
+    }
+}
+
+/// The ends and keys of a response, and a sentinel. Of two such sequences, the lesser has the earliest root that differs.
+fn roots(response: &ViewResponse) -> impl Iterator<Item = (i64, Key)> {
+    let ends_ms = response.ends_ms.iter().map(|it| it.cast_signed());
+    ends_ms.zip(response.keys.iter().copied()).chain([(i64::MAX, Key::MAX)])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_replica_that_lacks_the_earliest_root_fetches_wherever_the_range_ends() {
+        let list = |ends_ms: &[u64], until_ms: u64| {
+            let ends_ms: Vec<_> = ends_ms.iter().copied().filter(|it| *it <= until_ms).collect();
+            ViewResponse {
+                keys: ends_ms.iter().map(|it| 9 - it).collect(),
+                ends_ms,
+                ..Default::default()
+            }
+        };
+        for (first, second) in [(&[1, 2][..], &[1, 3, 4, 5][..]), (&[1, 2], &[1]), (&[2], &[])] {
+            for until_ms in 2..6 {
+                assert!(roots(&list(first, until_ms)).lt(roots(&list(second, until_ms))));
             }
         }
     }

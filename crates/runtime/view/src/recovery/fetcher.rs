@@ -212,10 +212,10 @@ impl Fetcher<'_> {
             if !audit::includes_counts(&database, &local.database)? {
                 return Err(FetchError::Lacking);
             }
-            match audit::includes_instances(&database, &local.database)? {
-                true => {}
-                false if method == Method::Union => delta_fetcher::unite(&database, local)?,
-                false => return Err(FetchError::Lacking),
+            if method == Method::Union {
+                delta_fetcher::unite(self.view, &database, local)?;
+            } else if !audit::includes_instances(&database, &local.database)? {
+                return Err(FetchError::Lacking);
             }
         }
         database.flush_wal()?;

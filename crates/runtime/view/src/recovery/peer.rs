@@ -19,6 +19,8 @@ pub(crate) enum FetchError {
     Failed(String),
     #[error("it lacks history that this replica has")]
     Lacking,
+    #[error("the local disk has no room for its snapshot together with the history that it lacks")]
+    NoRoom,
     #[error("it is not reachable, or not ready")]
     Unavailable,
     /// The local database cannot be written. No other replica can help.

@@ -37,6 +37,8 @@ pub(crate) struct Repair {
     without_more: BTreeSet<u32>,
     /// The last donor that failed, and when.
     failed: Option<(u32, Instant)>,
+    /// A union has outgrown the disk, so the next needs room for both databases.
+    lacked_room: bool,
 }
 
 /// A replica to copy from.
@@ -53,7 +55,7 @@ pub(crate) enum Method {
     Copy,
     /// The same, after a comparison: only its counts say that it has more.
     AuditedCopy,
-    /// The same, with the local instances that it lacks added: each has expired some by its own settings.
+    /// The same, with the local rows that it lacks added: each may have expired some by its own settings.
     Union,
     /// Its rows are added, because it lacks other history or the disk has no room for its database.
     Merge,
@@ -79,12 +81,14 @@ impl Repair {
             gaps,
             without_more,
             failed: None,
+            lacked_room: false,
         }
     }
 
     /// A copy did not arrive, or was rejected by the audit.
     pub(crate) fn failed(&mut self, donor: Donor, reason: &FetchError) {
         self.failed = Some((donor.node, Instant::now()));
+        self.lacked_room |= matches!(reason, FetchError::NoRoom);
         if donor.method.is_audited() && matches!(reason, FetchError::Lacking) {
             self.rejected.insert(donor.node);
         }
@@ -157,7 +161,8 @@ impl Repair {
                 includes.then_some(Method::Copy)
             };
             let has_more = copy.is_some();
-            let copy = copy.filter(|_| has_room(self.view.free_bytes(), bytes));
+            let own_bytes = if self.lacked_room { self.partition.database.bytes() } else { 0 };
+            let copy = copy.filter(|_| has_room(self.view.free_bytes(), bytes + own_bytes));
             let method = copy.or(can_merge.then_some(Method::Merge));
             donors.extend(method.map(|method| Donor { node, method }));
             is_outdone |= has_more;

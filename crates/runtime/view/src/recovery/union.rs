@@ -10,14 +10,24 @@ use crate::limits::ROWS_REMOVED_MIN;
 use crate::retention::deletion;
 
 /// Adds the rows of `local` to a copy that has read at least as far. A merge needs one position, so `local` catches up first.
-pub(crate) fn unite(copy: &Database, local: &Database) -> Result<(), ViewError> {
+/// False if `has_room` has stopped the merge.
+pub(crate) fn unite(
+    copy: &Database,
+    local: &Database,
+    has_room: &dyn Fn() -> bool,
+) -> Result<bool, ViewError> {
     if local.written()?.position < copy.written()?.position {
-        transfer(local, copy, false)?;
+        transfer(local, copy, false, &|| true)?;
     }
-    transfer(copy, local, true)
+    transfer(copy, local, true, has_room)
 }
 
-fn transfer(to: &Database, from: &Database, is_merge: bool) -> Result<(), ViewError> {
+fn transfer(
+    to: &Database,
+    from: &Database,
+    is_merge: bool,
+    has_room: &dyn Fn() -> bool,
+) -> Result<bool, ViewError> {
     // The sweep would remove the rows of an instance that comes back.
     while to.transact(|it| deletion::sweep(it, ROWS_REMOVED_MIN))? > 0 {}
     let (mut source, written) = (from.delta_source()?, to.written()?);
@@ -25,12 +35,13 @@ fn transfer(to: &Database, from: &Database, is_merge: bool) -> Result<(), ViewEr
     let mut receiver = to.transact(|it| begin(it, written, &source.state))?;
     // Both have applied the same deletions.
     receiver.query.accepts_holes = is_merge;
-    loop {
+    while has_room() {
         let chunk =
             Chunk::of(source.read(&receiver.query)?).ok_or(rusqlite::Error::InvalidQuery)?;
         to.write_delta(&mut receiver, &chunk)?;
         if chunk.is_last() {
-            return Ok(());
+            return Ok(true);
         }
     }
+    Ok(false)
 }

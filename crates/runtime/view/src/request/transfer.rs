@@ -109,13 +109,13 @@ skep_protocol::messages! {
 skep_protocol::messages! {
     /// A query of the expiry audit.
     pub struct RetainedQuery {
-        /// An instance counts if these rules keep it.
+        /// An instance is listed if these rules keep it.
         pub record: skep_protocol::RetentionRecord = 1,
         /// The time before the range; epoch milliseconds.
         pub after_ms: i64 = 2,
         /// Its last time.
         pub until_ms: i64 = 3,
-        /// The count stops here.
+        /// The most instances to list.
         pub limit: u64 = 4,
     }
 }

@@ -11,20 +11,22 @@ use crate::limits::EXPIRY_AUDIT_MARGIN;
 use crate::request::{RetainedQuery, ViewResponse};
 
 /// The key, the end, the tenant and the process id of the roots in a range. Whether a called instance has lost its caller does
-/// not matter, because earlier releases gave it another period.
+/// not matter, because earlier releases gave it another period. Each replica removes those of a deleted definition at its own pace.
 const ROOTS: &str = concat!(
     "SELECT i.key, i.ended, ",
     tenant_of!("i.definition"),
     ", (SELECT id FROM process_definition WHERE key = i.definition) FROM process_instance i
-     WHERE i.ended > ? AND i.ended <= ? AND coalesce(i.parent, 0) = 0 AND coalesce(i.root, i.key) = i.key"
+     WHERE i.ended > ? AND i.ended <= ? AND coalesce(i.parent, 0) = 0 AND coalesce(i.root, i.key) = i.key
+       AND NOT EXISTS (SELECT 1 FROM deleted_definition WHERE key = i.definition)
+     ORDER BY i.ended, i.key"
 );
 
-/// Visits the key of each root that ended in a range and is retained, until that returns false. True if it never does.
+/// Visits the key and the end of each root that ended in a range and is retained, until that returns false. True if it never does.
 fn all(
     connection: &Connection,
     record: &RetentionRecord,
     (after_ms, until_ms): (i64, i64),
-    mut visit: impl FnMut(Key) -> rusqlite::Result<bool>,
+    mut visit: impl FnMut(Key, i64) -> rusqlite::Result<bool>,
 ) -> rusqlite::Result<bool> {
     let later = |rule: &RetentionRule| rule.time_ms.saturating_add(millis(EXPIRY_AUDIT_MARGIN));
     let rules: Vec<_> =
@@ -35,27 +37,27 @@ fn all(
         let is_kept = rules
             .iter()
             .all(|(history, time_ms)| history.keeps(&tenant, process.as_deref(), ended, *time_ms));
-        if is_kept && !visit(key)? {
+        if is_kept && !visit(key, ended)? {
             return Ok(false);
         }
     }
     Ok(true)
 }
 
-/// The number and the checksum of the retained roots of a range, up to the query's limit.
-pub(crate) fn count(
+/// The earliest retained roots of a range, up to the query's limit.
+pub(crate) fn list(
     connection: &Connection,
     query: &RetainedQuery,
 ) -> Result<ViewResponse, ViewError> {
     let snapshot = connection.unchecked_transaction()?;
     let position = snapshot.query_row("SELECT position FROM place", [], |row| row.get(0))?;
-    let (mut total, mut checksum) = (0, 0u64);
-    all(&snapshot, &query.record, (query.after_ms, query.until_ms), |key| {
-        total += 1;
-        checksum = checksum.wrapping_add(crc32c::crc32c(&key.to_le_bytes()).into());
-        Ok(total < query.limit)
+    let (mut keys, mut ends_ms) = (Vec::new(), Vec::new());
+    all(&snapshot, &query.record, (query.after_ms, query.until_ms), |key, ended| {
+        keys.push(key);
+        ends_ms.push(ended.cast_unsigned());
+        Ok((keys.len() as u64) < query.limit)
     })?;
-    Ok(ViewResponse { position, total, checksum, ..ViewResponse::default() })
+    Ok(ViewResponse { position, keys, ends_ms, ..ViewResponse::default() })
 }
 
 /// Whether a copy has each root of the local database that its own rules retain. True if it has no rules.
@@ -63,7 +65,7 @@ pub(crate) fn includes(copy: &Connection, local: &Connection) -> rusqlite::Resul
     let record = rules::load(copy)?;
     let mut known = copy.prepare("SELECT 1 FROM process_instance WHERE key = ?")?;
     Ok(record.rules.is_empty()
-        || all(local, &record, (i64::MIN, i64::MAX), |key| known.exists([key]))?)
+        || all(local, &record, (i64::MIN, i64::MAX), |key, _| known.exists([key]))?)
 }
 
 #[cfg(test)]
@@ -77,12 +79,13 @@ mod tests {
     const HOUR: i64 = 3_600_000;
 
     #[test]
-    fn only_roots_count_that_their_own_period_keeps_beyond_the_margin() {
+    fn only_roots_are_listed_that_their_own_period_keeps_beyond_the_margin() {
         let database = Database::in_memory().unwrap();
         let rows = "INSERT INTO process_definition (key, id) VALUES (1, 'order'), (2, 'other');
             INSERT INTO process_instance (key, definition, parent, root, ended) VALUES
               (10, 1, 0, 10, 1), (11, 1, 10, 10, 1), (12, 1, 0, 9, 1), (13, 2, 0, 13, 1), (14, 2, 0, 14, 3601000),
-              (15, 2, 0, 15, 4000000), (16, 2, 0, 16, 5000000), (17, 2, 0, 17, NULL)";
+              (15, 2, 0, 15, 4000000), (16, 2, 0, 16, 5000000), (17, 2, 0, 17, NULL), (18, 3, 0, 18, 4000000);
+            INSERT INTO deleted_definition VALUES (3, 1)";
         database.transact(|it| it.execute_batch(rows)).unwrap();
         let order = RetentionOverride {
             process_id: "order".to_owned(),
@@ -96,10 +99,10 @@ mod tests {
             overrides: vec![order],
         };
         let record = RetentionRecord { sequence: 1, rules: vec![rule] };
-        for (after_ms, limit, total) in [(0, 9, 2), (1, 9, 1), (0, 1, 1)] {
+        for (after_ms, limit, keys) in [(0, 9, &[10, 15][..]), (1, 9, &[15]), (0, 1, &[10])] {
             let query =
                 RetainedQuery { record: record.clone(), after_ms, until_ms: 4_000_000, limit };
-            assert_eq!(database.read(|it| count(it, &query)).unwrap().total, total);
+            assert_eq!(database.read(|it| list(it, &query)).unwrap().keys, keys);
         }
 
         let copy = Database::in_memory().unwrap();

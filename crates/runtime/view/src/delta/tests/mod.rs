@@ -263,7 +263,8 @@ fn a_union_has_what_either_side_has_expired_and_nothing_that_was_deleted_since()
         for database in [&whole, &copy] {
             read(database, &events, events.all.len(), &mut random);
         }
-        crate::recovery::union::unite(&copy, &local).unwrap();
+        assert!(!crate::recovery::union::unite(&copy, &local, &|| false).unwrap(), "a full disk");
+        assert!(crate::recovery::union::unite(&copy, &local, &|| true).unwrap());
         assert_equal(&copy, &whole, seed);
     }
 }
