@@ -13,6 +13,16 @@ KEY = re.compile(r"(?<![0-9A-Za-z])[2-4][0-9]{15}(?![0-9A-Za-z])")
 CURSOR_FIELDS = (".startCursor", ".endCursor")
 CURSOR_IN_REQUEST = re.compile(r'("(?:after|before)": ")([^"]*)')
 
+DEFINITION_ELEMENTS = re.compile(r"/v2/process-definitions/[^/]+/statistics/element-instances")
+
+
+def accept_distinct_counts(expected: list[Json], actual: list[Json]) -> None:
+    """Release 0.1.4 counts tokens there, and later ones instances, of which there are no more."""
+    for tokens, instances in zip(expected, actual, strict=False):
+        for name, count in instances.items():
+            if isinstance(count, int) and 0 < count < tokens[name]:
+                tokens[name] = count
+
 
 class Comparison:
     """Each start continues the keys above a floor that depends on the time (ADR 69).

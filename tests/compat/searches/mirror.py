@@ -9,7 +9,7 @@ from pathlib import Path
 
 from servers import PASSWORD, START_MS, TIMEOUT_S, basic, until
 
-from comparison import Comparison, Json
+from comparison import DEFINITION_ELEMENTS, Comparison, Json
 
 JSON = "application/json"
 ADMIN = "admin"
@@ -100,6 +100,8 @@ class Mirror:
             self.compared += 1
             if expected.status != actual.status:
                 raise Difference(f"{request}\n{actual!r:.500} instead of {expected!r:.500}")
+            if expected.is_success() and DEFINITION_ELEMENTS.match(path):
+                accept_distinct_counts(expected.body["items"], actual.body["items"])
             for difference in self.comparison.differences(expected.body, actual.body, "body"):
                 raise Difference(f"{request}\n{difference}")
         return expected

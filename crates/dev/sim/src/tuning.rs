@@ -56,6 +56,8 @@ pub(crate) const KNOBS: &[(&str, &[u64])] = &[
     ("ROWS_WAITING_MAX", &[8, 64]),
     ("ROWS_DEFERRED_MIN", &[1, 4]),
     ("BACKLOG_BYTES_MAX", &[1_024, 65_536]),
+    ("ROWS_UNZONED_MAX", &[0]),
+    ("SEARCH_COST_KEYS", &[1, 2_000]),
     ("DELTA_CHUNK_BYTES", &[512, 4_096]),
     // Whole pages only.
     ("COPY_PIECE_BYTES", &[32_768, 131_072]),

@@ -1,12 +1,14 @@
-//! Blocking work off the async threads, and the bound on concurrent searches.
+//! Blocking work off the async threads, and the bounds on concurrent searches and scans.
 
 use std::sync::{Arc, Weak};
 
 use skep_env::simulation;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
 use crate::error::ViewError;
-use crate::limits::{SEARCH_QUEUE_TIMEOUT, SEARCHES_QUEUED_MAX, SEARCHES_RUNNING_MAX};
+use crate::limits::{
+    CORES_PER_SCAN, SCANS_MAX, SEARCH_QUEUE_TIMEOUT, SEARCHES_QUEUED_MAX, SEARCHES_RUNNING_MAX,
+};
 
 /// Runs work on a blocking thread. A simulation has only one thread.
 pub(crate) async fn run<T: Send + 'static>(
@@ -48,11 +50,52 @@ impl SearchSlots {
         Self { running, queued: Semaphore::new(SEARCHES_QUEUED_MAX) }
     }
 
-    /// Waits for a slot. The search keeps it until it ends, also when its caller has left.
+    /// Waits for a slot for one slice of a scan, which is admitted already.
+    pub(crate) async fn acquire_unhurried(&self) -> Result<OwnedSemaphorePermit, ViewError> {
+        self.running.clone().acquire_owned().await.map_err(|_| ViewError::Closed)
+    }
+
+    /// Waits for a slot. The search keeps it until it has stopped.
     pub(crate) async fn acquire(&self) -> Result<OwnedSemaphorePermit, ViewError> {
         let _queued = self.queued.try_acquire().map_err(|_| ViewError::Overloaded)?;
         let slot = tokio::time::timeout(SEARCH_QUEUE_TIMEOUT, self.running.clone().acquire_owned());
         slot.await.ok().and_then(Result::ok).ok_or(ViewError::Overloaded)
+    }
+}
+
+/// Admission control for the scans of a node, which take turns.
+pub(crate) struct ScanSlots {
+    running: Arc<Semaphore>,
+    admitted: Semaphore,
+}
+
+/// A scan in progress.
+pub(crate) struct AdmittedScan<'a> {
+    _permit: SemaphorePermit<'a>,
+}
+
+impl Drop for AdmittedScan<'_> {
+    fn drop(&mut self) {
+        metrics::gauge!("skep_view_scans").decrement(1);
+    }
+}
+
+impl ScanSlots {
+    pub(crate) fn new() -> Self {
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let at_once = (cores / CORES_PER_SCAN).clamp(1, SEARCHES_RUNNING_MAX / 2);
+        Self { running: Arc::new(Semaphore::new(at_once)), admitted: Semaphore::new(SCANS_MAX) }
+    }
+
+    pub(crate) fn admit(&self) -> Result<AdmittedScan<'_>, ViewError> {
+        let permit = self.admitted.try_acquire().map_err(|_| ViewError::TooManyScans)?;
+        metrics::gauge!("skep_view_scans").increment(1);
+        Ok(AdmittedScan { _permit: permit })
+    }
+
+    /// Waits until a scan may run its next slice.
+    pub(crate) async fn turn(&self) -> Result<OwnedSemaphorePermit, ViewError> {
+        self.running.clone().acquire_owned().await.map_err(|_| ViewError::Closed)
     }
 }
 

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use rusqlite::ffi;
 
-use crate::limits::{SCRUBBED_BYTES_MAX, SEARCHES_RUNNING_MAX};
+use crate::limits::{SCANS_MAX, SCRUBBED_BYTES_MAX, SEARCHES_RUNNING_MAX};
 
 /// Why a query failed or the view stopped. A variant is documented where its message leaves something out.
 #[derive(Debug, thiserror::Error)]
@@ -53,6 +53,11 @@ pub enum ViewError {
          narrower ones, and try again"
     )]
     Overloaded,
+    #[error(
+        "too many searches have to scan the history: this broker runs {SCANS_MAX} at a time; narrow this one by a process \
+         definition, a state or a date, or try again later"
+    )]
+    TooManyScans,
     /// The partition's state cannot be read for seeding.
     #[error(transparent)]
     State(#[from] skep_feed::StateError),

@@ -11,6 +11,7 @@
 //! | `files`, `schema`, `term`, `blocking` | page checksums and snapshots; tables and migrations; the index of variables; threads |
 //! | [`entity`] | one file for each entity: its row, its search fields and its result |
 //! | [`statistic`], [`analytics`], `packed` | the declarations and results of aggregating queries; blocks of rows, and their virtual tables |
+//! | `zone` | zone maps: summaries of ranges of rows, and their maintenance |
 //! | `request` | requests and responses |
 //! | `batch` | rows that wait in memory for the next transaction |
 //! | `aggregate` | derived tables: rollups, counts, task assignments and document references |
@@ -55,6 +56,7 @@ mod term;
 mod varint;
 mod view;
 mod write;
+mod zone;
 
 pub use entity::{Access, Entity, Values, trace};
 pub use error::{ErasureError, ViewError};

@@ -80,6 +80,9 @@ pub(crate) const VALUES_BOUND_MAX: usize = 4;
 /// common element, probing each process instance fills a page sooner.
 pub(crate) const ELEMENTS_COLLECTED_MAX: usize = if cfg!(test) { 6 } else { 100_000 };
 
+/// Instances of one element up to which that is quicker than probing the instances in their zones: some milliseconds.
+pub(crate) const ELEMENTS_FEW: usize = if cfg!(test) { 2 } else { 2_000 };
+
 /// Checksums that are always looked up one by one in each run of terms: too few to be worth estimating a scan.
 pub(crate) const TERMS_SOUGHT_MIN: usize = 8;
 
@@ -90,12 +93,72 @@ pub(crate) const VARIABLES_FEW: usize = if cfg!(test) { 3 } else { 100 };
 /// Bytes up to which a database gets missing indexes and rollups before it is served: tens of milliseconds.
 pub(crate) const INDEXED_AT_START_BYTES: u64 = 16 * 1024 * 1024;
 
-/// Time limit of one search on one partition.
+/// Time limit of a search on one partition before it moves to the queue of scans.
 pub(crate) const SEARCH_TIME_MAX: Duration = Duration::from_secs(2);
 
-/// Time limit for selecting the items of a batch operation, which reads every match at low priority. It stays below the
-/// gateway's request timeout of 15 s.
-pub(crate) const SELECTION_TIME_MAX: Duration = Duration::from_secs(12);
+/// Time limit of a scan whose caller stays connected: enough for the variables of a hundred million instances.
+pub const SCAN_TIME_MAX: Duration = Duration::from_secs(10 * 60);
+
+/// Scans that a node has in progress, one for each partition that a request covers. Each keeps a list of the zones.
+pub(crate) const SCANS_MAX: usize = 64;
+
+/// Processor cores for each scan that runs at a time. The others stay with the engine and with quick searches.
+pub(crate) const CORES_PER_SCAN: usize = 2;
+
+/// Work after which a search through zones becomes a scan, in keys that it has read past: about 200 ms.
+pub(crate) const SEARCH_COST_KEYS: u64 = if cfg!(test) { 400 } else { 8_000_000 };
+
+/// Work in one slice of a scan, in keys: tens of milliseconds, so that scans take turns and end soon after their callers.
+pub(crate) const SLICE_COST_KEYS: u64 = if cfg!(test) { 50 } else { 500_000 };
+
+/// The cost of seeking one range, in keys.
+pub(crate) const RANGE_COST_KEYS: u64 = if cfg!(test) { 10 } else { 256 };
+
+/// The cost of judging one node of a zone map, in keys.
+pub(crate) const NODE_COST_KEYS: u64 = if cfg!(test) { 1 } else { 32 };
+
+/// How many times more a key costs if each row needs a lookup in another table.
+pub(crate) const PROBE_COST_FACTOR: u64 = 8;
+
+/// Keys that a scan of variables reads with one statement: a few milliseconds.
+pub(crate) const VARIABLE_RANGE_KEYS: i64 = if cfg!(test) { 7 } else { 32_768 };
+
+/// Variables with one value up to which they are collected from their index. For a more common one, probing the instances
+/// counts ten thousand matches sooner.
+pub(crate) const VARIABLES_COLLECTED_MAX: usize = if cfg!(test) { 4 } else { 200_000 };
+
+/// Instances that may have a variable's name up to which a search reads their variables instead of all: tens of milliseconds.
+pub(crate) const INSTANCES_LISTED_MAX: usize = if cfg!(test) { 8 } else { 5_000 };
+
+/// Bits of a key that vary within a zone: 4 096 keys are some hundred instances, which are read in a fraction of a millisecond.
+pub(crate) const ZONE_KEY_BITS: u32 = if cfg!(test) { 2 } else { 12 };
+
+/// Bits of an end date that vary within a leaf, 65 seconds: at full load that is a few thousand zones.
+pub(crate) const ZONE_TIME_BITS: u32 = if cfg!(test) { 1 } else { 16 };
+
+/// Bits that each level of a zone map merges. With 128 children, ten million instances have a few roots.
+pub(crate) const ZONE_FAN_OUT_BITS: u32 = if cfg!(test) { 1 } else { 7 };
+
+/// Hash buckets for the job types, assignees and the like in a summary. They bound its size, and few collide.
+pub(crate) const ZONE_HASH_BUCKETS: u32 = if cfg!(test) { 4 } else { 512 };
+
+/// Rows up to which a table is searched without its zones: reading all takes about as long as judging those.
+pub(crate) const ROWS_UNZONED_MAX: u64 = if cfg!(test) { 0 } else { 5_000 };
+
+/// Roots above which a search tries SQLite's indexes first: thousands of definitions take tens of milliseconds to judge.
+pub(crate) const ZONE_ROOTS_MAX: usize = 5_000;
+
+/// Conditions and sort fields up to which a search uses zones. Each is a column of one statement, and is judged for each node.
+pub(crate) const ZONE_CONDITIONS_MAX: usize = 64;
+
+/// Rows that one step of the backfill of zones summarises: about 100 ms, in which nothing else is written.
+pub(crate) const ZONE_ROWS_BACKFILLED: usize = if cfg!(test) { 50 } else { 100_000 };
+
+/// Rows that an instance counts as in that step, because its elements are read too.
+pub(crate) const ZONE_ROWS_PER_INSTANCE: usize = 16;
+
+/// Interval between the log lines of that backfill: it takes minutes for ten million instances.
+pub(crate) const BACKFILL_LOG_PAUSE: Duration = Duration::from_secs(30);
 
 /// Default retention of a root process instance, counted from its end.
 pub const HISTORY_DEFAULT: Duration = Duration::from_secs(30 * 24 * 60 * 60);
@@ -112,8 +175,17 @@ pub(crate) const BUSY_MAINTENANCE_PAUSE: Duration = Duration::from_millis(100);
 /// Rows that one pass removes in addition to as many as were written since the last one: tens of milliseconds.
 pub(crate) const ROWS_REMOVED_MIN: usize = 2_000;
 
+/// Rows of deleted instances that one transaction sweeps, in addition to those: about 100 ms. Searches skip the rest.
+pub(crate) const ROWS_SWEPT_MIN: usize = 50_000;
+
+/// Rows that a deleted instance counts as in a batch, so that the sweep of a full batch takes no longer than its write.
+pub(crate) const ROWS_PER_DELETION: usize = 25;
+
 /// Process instances that one pass expires in addition to as many as were written since the last one, or evicts: about 10 ms.
 pub(crate) const INSTANCES_EXPIRED_MIN: usize = 500;
+
+/// Process instances that a pass expires beyond those, if the sweep has caught up: [`ROWS_SWEPT_MIN`] for small instances.
+pub(crate) const INSTANCES_EXPIRED_EXTRA: usize = 1_500;
 
 /// Deleted instances whose rows one statement removes. More are hardly quicker, and hold more row ids in memory.
 pub(crate) const INSTANCES_SWEPT_AT_ONCE: usize = 256;

@@ -2,8 +2,6 @@
 
 mod transfer;
 
-use std::time::Duration;
-
 use prost::Message;
 use skep_protocol::access::Rights;
 use skep_search::{Cell, Order, Row, Search, Value};
@@ -14,7 +12,6 @@ pub use self::transfer::{
 use crate::analytics::{Analytics, AnalyticsQuery};
 use crate::entity::{Access, Entity, Values};
 use crate::error::ViewError;
-use crate::limits::{SEARCH_TIME_MAX, SELECTION_TIME_MAX};
 use crate::schema::coverage::Inventory;
 use crate::statistic::{Group, Statistic};
 
@@ -111,12 +108,12 @@ impl ViewQuery {
         }
     }
 
-    /// The time after which the query is interrupted.
-    pub(crate) fn time_limit(&self) -> Duration {
+    /// Whether it goes on as a scan if it takes long, until its caller leaves.
+    #[must_use]
+    pub fn may_scan(&self) -> bool {
         match self {
-            Self::Keys(_) => SELECTION_TIME_MAX,
-            Self::Restricted(it) => it.question.as_ref().map_or(SEARCH_TIME_MAX, Self::time_limit),
-            _ => SEARCH_TIME_MAX,
+            Self::Restricted(it) => it.question.as_ref().is_some_and(Self::may_scan),
+            _ => matches!(self, Self::Search(_) | Self::Count(_) | Self::Keys(_)),
         }
     }
 
@@ -168,6 +165,8 @@ skep_protocol::messages! {
         pub search: Search = 2,
         /// The width of a time bucket, for statistics that have them.
         pub step_ms: i64 = 3,
+        /// For elements: a process instance counts once, however many tokens it has there. Release 0.1.4 ignores it.
+        pub counts_instances: bool = 4,
     }
 
     /// A query for the instances that still have some documents.
@@ -210,7 +209,7 @@ skep_protocol::messages! {
         pub problem: Option<Problem> = 5,
         /// For a statistic: its groups.
         pub groups: Vec<Group> = 10,
-        /// For keys: the keys, unordered.
+        /// For keys: the lowest keys, in order. Release 0.1.4 returns any.
         pub keys: Vec<u64> = 11,
         /// For a snapshot transfer: the next chunk.
         pub copied: Option<Copied> = 20,
@@ -239,6 +238,8 @@ skep_protocol::messages! {
         pub delta: Option<Box<DeltaChunk>> = 28,
         /// For retained instances: when each of `keys` ended. They are sorted by that, then by key.
         pub ends_ms: Vec<u64> = 29,
+        /// Between brokers: the query still runs under this number, and the response has nothing else.
+        pub running: Option<u64> = 30,
     }
 
     /// The changes after a position.
@@ -276,7 +277,8 @@ skep_protocol::messages! {
 
 impl ViewResponse {
     /// The response for an error.
-    pub(crate) fn failed(error: &ViewError) -> Self {
+    #[must_use]
+    pub fn failed(error: &ViewError) -> Self {
         let kind = match error {
             ViewError::NoPartition(_)
             | ViewError::Behind { .. }
@@ -286,6 +288,7 @@ impl ViewResponse {
             | ViewError::Incomplete(_)
             | ViewError::Unconfirmed(_)
             | ViewError::Overloaded
+            | ViewError::TooManyScans
             | ViewError::Backfilling
             | ViewError::UnindexedDocuments
             | ViewError::NoSpace
@@ -316,7 +319,7 @@ impl ViewResponse {
             error.to_string()
         };
         let problem = Problem { kind: kind.into(), reason };
-        let is_overloaded = matches!(error, ViewError::Overloaded);
+        let is_overloaded = matches!(error, ViewError::Overloaded | ViewError::TooManyScans);
         Self { problem: Some(problem), is_overloaded, ..Self::default() }
     }
 }

@@ -46,7 +46,10 @@ fn queries() -> impl Iterator<Item = (&'static str, ViewQuery)> {
     });
     let count =
         |name: &str| StatisticQuery { statistic: name.to_owned(), ..StatisticQuery::default() };
-    searches.chain(COUNTED.map(|it| (it.name, ViewQuery::Count(count(it.name)))))
+    let visits = StatisticQuery { counts_instances: true, ..count(statistic::ELEMENTS.name) };
+    searches
+        .chain(COUNTED.map(|it| (it.name, ViewQuery::Count(count(it.name)))))
+        .chain([("instances by element", ViewQuery::Count(visits))])
 }
 
 /// The rows and groups of a response, in an order that does not depend on the query plan.

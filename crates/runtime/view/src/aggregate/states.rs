@@ -222,7 +222,11 @@ mod tests {
                 ..Condition::default()
             });
         }
-        let counted = StatisticQuery { statistic: statistic.name.to_owned(), search, step_ms: 0 };
+        let counted = StatisticQuery {
+            statistic: statistic.name.to_owned(),
+            search,
+            ..StatisticQuery::default()
+        };
         let response = database.read(|connection| count::run(connection, &counted, None)).unwrap();
         statistic.merge(response.groups)
     }

@@ -21,6 +21,7 @@ use crate::entity::{
     MessageCorrelation, MessageSubscription, ProcessDefinition, ProcessInstance, Resource,
     UserTask,
 };
+use crate::limits::ROWS_PER_DELETION;
 
 /// Rows of one table by key. They are written in this order, so that neighbours share pages.
 pub(crate) type Rows<R> = BTreeMap<Key, R>;
@@ -173,6 +174,8 @@ impl Batch {
             + self.agents.len()
             + self.imported_keys.len()
             + self.late_business_ids.len()
+            + self.deleted.len() * ROWS_PER_DELETION
+            + self.deleted_evaluations.len()
             + self.steps.rows
             + self.counters.len()
     }

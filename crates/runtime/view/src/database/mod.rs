@@ -16,6 +16,7 @@ use rusqlite::{Connection, Transaction};
 
 use self::open::open_in_memory;
 pub(crate) use self::open::open_reader;
+pub(crate) use self::read::ReadLimit;
 use crate::aggregate::{documents, rollups};
 use crate::batch::{Batch, Watermark};
 use crate::delta::change_log::Segment;
@@ -24,13 +25,13 @@ use crate::delta::source::Source;
 use crate::error::ViewError;
 use crate::files::snapshot::Snapshot;
 use crate::files::{self, StagedFile, checksum};
-use crate::limits::{BUSY_TIMEOUT, VACUUM_PAGES};
-use crate::packed;
+use crate::limits::{BUSY_TIMEOUT, VACUUM_PAGES, ZONE_ROWS_BACKFILLED};
 use crate::retention::erasure;
 use crate::schema::coverage::Coverage;
 use crate::schema::{self, rollback};
 use crate::search::caller::CatalogCache;
 use crate::write::store::{self, Format};
+use crate::{packed, zone};
 
 /// The database of one partition, in a file or in memory.
 #[derive(Debug, Default)]
@@ -50,6 +51,8 @@ pub(crate) struct Database {
     allows_rollback: AtomicBool,
     /// It has [`schema::PACKED_VERSION`]. Changed only while `writer` is locked.
     packs_rows: AtomicBool,
+    /// It has [`schema::ZONED_VERSION`]. Changed only while `writer` is locked.
+    has_zones: AtomicBool,
     /// A search or a snapshot has read a damaged or unreadable page.
     is_damaged: Arc<AtomicBool>,
     /// Freed pages keep their content; see [`Self::stop_zeroing`]. Changed only while `writer` is locked.
@@ -112,11 +115,30 @@ impl Database {
         Ok(())
     }
 
-    /// An empty database in memory that packs its rows.
+    /// Whether it maintains zone maps.
+    pub(crate) fn has_zones(&self) -> bool {
+        self.has_zones.load(Ordering::Relaxed)
+    }
+
+    /// Maintains zone maps from now on, and builds the first ones: releases below feature level 5 refuse the database
+    /// afterwards. It must pack its rows.
+    pub(crate) fn start_zones(&self) -> Result<(), ViewError> {
+        zone::changes::add_triggers(&*self.writer()?)?;
+        self.transact(|it| {
+            it.pragma_update(None, "user_version", schema::ZONED_VERSION)?;
+            zone::backfill::restart(it)?;
+            zone::backfill::step(it, ZONE_ROWS_BACKFILLED)
+        })?;
+        self.has_zones.store(true, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// An empty database in memory that packs its rows, and has zone maps.
     #[cfg(test)]
     pub(crate) fn packing() -> Self {
         let database = Self::in_memory().unwrap();
         database.start_packing().unwrap();
+        database.start_zones().unwrap();
         database
     }
 
@@ -234,7 +256,7 @@ impl Database {
         let mut connection = self.writer()?;
         let run = || {
             let transaction = connection.transaction()?;
-            let done = change(&transaction)?;
+            let done = zone::changes::track(&transaction, || change(&transaction))?;
             rollups::subtract_deleted(&transaction)?;
             if self.keeps_freed_pages.load(Ordering::Relaxed) {
                 erasure::note_unscrubbed(&transaction)?;

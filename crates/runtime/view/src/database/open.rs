@@ -14,8 +14,8 @@ use crate::files::{self, checksum};
 use crate::limits::{
     CACHE_KIB, INDEXED_AT_START_BYTES, ROWS_BACKFILLED, WAL_BYTES_KEPT, WAL_CHECKPOINT_PAGES,
 };
-use crate::packed;
 use crate::schema::{self, indexes, rollback};
+use crate::{packed, zone};
 
 impl Database {
     /// Opens or creates the database in this file.
@@ -61,19 +61,20 @@ impl Database {
         checksum::read_page(&connection, 0, &mut header)?;
         let has_checksums = checksum::is_enabled(&header);
         let (writer, path) = (Mutex::new(Some(connection)), Some(path.to_owned()));
-        let packs_rows = (version == schema::PACKED_VERSION).into();
-        Ok(Self { writer, path, has_checksums, allows_rollback, packs_rows, ..Self::default() })
+        Ok(Self { writer, path, has_checksums, allows_rollback, ..Self::of_version(version) })
     }
 
-    fn of(writer: Connection) -> Self {
-        Self { writer: Mutex::new(Some(writer)), ..Self::default() }
+    fn of_version(version: i64) -> Self {
+        let [packs_rows, has_zones] =
+            [schema::PACKED_VERSION, schema::ZONED_VERSION].map(|it| (version >= it).into());
+        Self { packs_rows, has_zones, ..Self::default() }
     }
 
     /// Creates an empty database in memory.
     pub(crate) fn in_memory() -> Result<Self, ViewError> {
         let mut connection = open_in_memory()?;
         prepare(&mut connection, 0, FeatureLevel::LATEST)?;
-        Ok(Self::of(connection))
+        Ok(Self { writer: Mutex::new(Some(connection)), ..Self::default() })
     }
 
     /// Creates a database in memory from the bytes of a database file.
@@ -88,7 +89,7 @@ impl Database {
         Backup::new(&source, &mut connection)?.step(-1)?;
         let version = schema::version(&connection, "the copy")?;
         prepare(&mut connection, version, FeatureLevel::LATEST)?;
-        Ok(Self { packs_rows: (version == schema::PACKED_VERSION).into(), ..Self::of(connection) })
+        Ok(Self { writer: Mutex::new(Some(connection)), ..Self::of_version(version) })
     }
 }
 
@@ -129,6 +130,10 @@ fn prepare(
     schema::migrate(connection, version, allows_rollback || had_window)?;
     crate::entity::add_columns(connection)?;
     packed::register(connection)?;
+    if version >= schema::ZONED_VERSION {
+        zone::changes::add_triggers(connection)?;
+        zone::backfill::restart_if_outdated(connection)?;
+    }
     if had_window {
         rollback::catch_up(connection)?;
         if !allows_rollback {

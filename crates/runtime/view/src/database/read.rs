@@ -1,7 +1,7 @@
 //! Runs queries on the pool of reader connections, under a time limit.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use rusqlite::Connection;
@@ -12,24 +12,40 @@ use crate::error::ViewError;
 use crate::limits::PROGRESS_HANDLER_STEPS;
 use crate::packed;
 
+/// When a query is interrupted.
+#[derive(Clone)]
+pub(crate) struct ReadLimit {
+    pub(crate) time: Duration,
+    /// The query stops when this is dead.
+    pub(crate) caller: Option<Weak<()>>,
+    /// Counts SQLite's virtual machine steps. The query is then never interrupted, so that the count does not depend on the
+    /// machine.
+    pub(crate) steps: Option<Arc<AtomicU64>>,
+}
+
+impl ReadLimit {
+    pub(crate) fn of(time: Duration) -> Self {
+        Self { time, caller: None, steps: None }
+    }
+}
+
 impl Database {
     #[cfg(test)]
     pub(crate) fn read<T>(
         &self,
         search: impl FnOnce(&Connection) -> Result<T, ViewError>,
     ) -> Result<T, ViewError> {
-        self.read_counting(crate::limits::SEARCH_TIME_MAX, None, search)
+        self.read_within(ReadLimit::of(crate::limits::SCAN_TIME_MAX), search)
     }
 
-    /// Runs a query under a time limit. With `steps`, it counts SQLite's virtual machine steps instead.
-    pub(crate) fn read_counting<T>(
+    /// Runs a query in one read transaction.
+    pub(crate) fn read_within<T>(
         &self,
-        time_limit: Duration,
-        steps: Option<Arc<AtomicU64>>,
+        limit: ReadLimit,
         search: impl FnOnce(&Connection) -> Result<T, ViewError>,
     ) -> Result<T, ViewError> {
         let Some(path) = &self.path else {
-            return in_time(&*self.writer()?, time_limit, &self.is_closed, steps, search);
+            return in_time(&*self.writer()?, limit, &self.is_closed, search);
         };
         let _searching = self.searching.read();
         if self.is_closed.load(Ordering::SeqCst) {
@@ -39,10 +55,11 @@ impl Database {
         let open = || -> Result<Connection, ViewError> {
             let connection = open_reader(path)?;
             packed::register(&connection)?;
+            connection.set_prepared_statement_cache_capacity(64);
             Ok(connection)
         };
         let found = kept.map_or_else(open, Ok).and_then(|connection| {
-            let found = in_time(&connection, time_limit, &self.is_closed, steps, search);
+            let found = in_time(&connection, limit, &self.is_closed, search);
             self.readers.lock().push(connection);
             found
         });
@@ -52,16 +69,17 @@ impl Database {
 
 fn in_time<T>(
     connection: &Connection,
-    time_limit: Duration,
+    ReadLimit { time, caller, steps }: ReadLimit,
     is_closed: &Arc<AtomicBool>,
-    steps: Option<Arc<AtomicU64>>,
     search: impl FnOnce(&Connection) -> Result<T, ViewError>,
 ) -> Result<T, ViewError> {
     let (started, is_closed) = (Instant::now(), is_closed.clone());
-    let is_late = move || started.elapsed() > time_limit || is_closed.load(Ordering::Relaxed);
+    let is_left = move || caller.as_ref().is_some_and(|it| it.strong_count() == 0);
+    let is_late =
+        move || started.elapsed() > time || is_closed.load(Ordering::Relaxed) || is_left();
+    let snapshot = connection.unchecked_transaction()?;
     match steps {
         None => connection.progress_handler(PROGRESS_HANDLER_STEPS, Some(is_late)),
-        // Without a time limit, so that the count does not depend on the machine.
         Some(steps) => connection.progress_handler(
             1,
             Some(move || {
@@ -72,11 +90,12 @@ fn in_time<T>(
     }
     let found = search(connection);
     connection.progress_handler(0, None::<fn() -> bool>);
+    drop(snapshot);
     found.map_err(|error| match error {
         ViewError::Database(rusqlite::Error::SqliteFailure(cause, _))
             if cause.code == rusqlite::ErrorCode::OperationInterrupted =>
         {
-            ViewError::TooWide { seconds: time_limit.as_secs() }
+            ViewError::TooWide { seconds: time.as_secs() }
         }
         ViewError::Database(rusqlite::Error::SqliteFailure(_, Some(message)))
             if SQLITE_LIMITS.iter().any(|words| message.contains(words)) =>

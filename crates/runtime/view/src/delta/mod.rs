@@ -15,5 +15,5 @@ pub(crate) mod sections;
 pub(crate) mod sink;
 pub(crate) mod source;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod undercount;

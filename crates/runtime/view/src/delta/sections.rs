@@ -216,7 +216,7 @@ mod tests {
     const OTHERS: &str = "element_instance element_block job job_block variable_row variable_block old_variable \
         task_snapshot task_value recorded_definition deleted_definition \
         block_by_element packed_by_instance variable_span variable_name term_run term_page old_term trouble job_assignment \
-        state_count body_count rollup rollup_deleted \
+        state_count body_count rollup rollup_deleted zone zone_element zone_tally zone_progress \
         place gap doomed erasure deleted_instance transfer retention_audit";
 
     #[test]

@@ -9,6 +9,7 @@ pub const AGENT_DEFINITIONS: Entity = Entity {
     name: "agent-definitions",
     one: "an agent definition",
     from: "agent_definition g JOIN kept_process_definition d ON d.key = g.definition",
+    owner: None,
     access: Access::Definition(
         permission!(ProcessDefinition: ReadProcessDefinition),
         "g.definition",
@@ -34,6 +35,7 @@ pub const AGENT_INSTANCES: Entity = Entity {
     name: "agent-instances",
     one: "an agent instance",
     from: "agent_instance a LEFT JOIN process_definition d ON d.key = a.definition",
+    owner: Some("a.instance"),
     access: Access::of_process("a.definition"),
     columns: &[
         key("agentInstanceKey", "a.key").lookup(),
@@ -85,6 +87,7 @@ pub const AGENT_HISTORY: Entity = Entity {
     name: "agent-history",
     one: "a history item",
     from: "agent_history h LEFT JOIN agent_instance a ON a.key = h.agent",
+    owner: Some("h.instance"),
     access: Access::of_process("a.definition"),
     columns: &[
         key("historyItemKey", "h.key").lookup(),

@@ -42,6 +42,7 @@ pub const AUDIT_LOG: Entity = Entity {
     name: "audit-logs",
     one: "an audit log entry",
     from: "audit_log a LEFT JOIN decision_definition d ON d.key = a.decision",
+    owner: None,
     access: Access::AuditLog,
     columns: &[
         key("auditLogKey", "a.key").ordered().lookup(),

@@ -23,6 +23,7 @@ pub const BATCH_OPERATIONS: Entity = Entity {
     name: "batch-operation-parts",
     one: "a part of a batch operation",
     from: "batch_operation b",
+    owner: None,
     access: Access::BatchOperation,
     columns: &[
         integer("key", "b.key").lookup(),
@@ -54,6 +55,7 @@ pub const BATCH_ITEMS: Entity = Entity {
     name: "batch-operation-items",
     one: "an item of a batch operation",
     from: "batch_item t LEFT JOIN batch_operation b ON b.key = t.operation",
+    owner: None,
     access: Access::Global(access::READ_BATCH, "coalesce(t.tenant, '<default>')"),
     columns: &[
         opaque_key("batchOperationKey", "t.operation").subset(),

@@ -84,6 +84,14 @@ impl Column {
         self.shown != Shown::No && (!self.is_detail || values == Values::Alone)
     }
 
+    /// Its sort expression. Enumerations sort by name, not by number.
+    pub(crate) fn sort_sql(&self) -> String {
+        let FieldKind::Choice(names) = self.kind else { return self.sql.to_owned() };
+        let cases =
+            names.iter().enumerate().map(|(number, name)| format!("WHEN {number} THEN '{name}'"));
+        format!("CASE {} {} END", self.sql, cases.collect::<Vec<_>>().join(" "))
+    }
+
     pub(super) const fn new(name: &'static str, kind: FieldKind, sql: &'static str) -> Self {
         let sorts = !matches!(kind, FieldKind::Prose);
         Self {

@@ -18,6 +18,7 @@ pub const DECISION_DEFINITIONS: Entity = Entity {
     name: "decision-definitions",
     one: "a decision definition",
     from: "kept_decision_definition d LEFT JOIN decision_requirements r ON r.key = d.requirements",
+    owner: None,
     access: Access::Definition(permission!(DecisionDefinition: ReadDecisionDefinition), "d.key"),
     columns: &[
         key("decisionDefinitionKey", "d.key").lookup(),

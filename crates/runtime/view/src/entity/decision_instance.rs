@@ -23,6 +23,7 @@ pub const DECISION_INSTANCES: Entity = Entity {
     name: "decision-instances",
     one: "a decision instance",
     from: "decision_instance i LEFT JOIN process_instance p ON p.key = i.instance",
+    owner: Some("i.instance"),
     access: Access::Definition(permission!(DecisionDefinition: ReadDecisionInstance), "i.decision"),
     columns: &[
         text("decisionEvaluationInstanceKey", "i.key").lookup(),

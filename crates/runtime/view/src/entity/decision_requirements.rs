@@ -18,6 +18,7 @@ pub const DECISION_REQUIREMENTS: Entity = Entity {
     name: "decision-requirements",
     one: "decision requirements",
     from: "kept_decision_requirements r",
+    owner: None,
     access: Access::Definition(permission!(DecisionRequirementsDefinition: Read), "r.key"),
     columns: &[
         key("decisionRequirementsKey", "r.key").lookup(),

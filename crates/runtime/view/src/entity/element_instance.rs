@@ -20,6 +20,7 @@ pub const ELEMENT_INSTANCES: Entity = Entity {
     one: "an element instance",
     from: "all_element e LEFT JOIN process_definition d ON d.key = e.definition \
            LEFT JOIN element n ON n.definition = e.definition AND n.id = e.element_id",
+    owner: Some("e.instance"),
     access: Access::of_process("e.definition"),
     columns: &[
         key("elementInstanceKey", "e.key").ordered().lookup(),

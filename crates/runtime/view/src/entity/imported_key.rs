@@ -18,6 +18,7 @@ pub const IMPORTED_KEYS: Entity = Entity {
     one: "an imported key",
     from: "imported_key k JOIN process_instance p ON p.key = k.instance \
            LEFT JOIN process_definition d ON d.key = p.definition",
+    owner: None,
     access: Access::of_process("p.definition"),
     columns: &[
         key("key", "k.key").lookup(),

@@ -22,6 +22,7 @@ pub const INCIDENTS: Entity = Entity {
     name: "incidents",
     one: "an incident",
     from: "incident i LEFT JOIN process_definition d ON d.key = i.definition",
+    owner: Some("i.instance"),
     access: Access::of_process("i.definition"),
     columns: &[
         key("incidentKey", "i.key").ordered().lookup(),

@@ -11,6 +11,7 @@ pub const INSTANCE_STEPS: Entity = Entity {
     one: "a step",
     from: "instance_step s CROSS JOIN instance_step c ON c.instance = s.instance \
            AND c.position = s.position - s.distance AND c.ordinal = min(s.ordinal, 1)",
+    owner: Some("s.instance"),
     access: Access::of_process("(SELECT definition FROM process_instance WHERE key = s.instance)"),
     columns: &[
         integer("position", "s.position"),
@@ -61,6 +62,7 @@ pub const STEP_COVERAGE: Entity = Entity {
     name: "step-coverages",
     one: "a process instance",
     from: "process_instance p",
+    owner: None,
     access: Access::of_process("p.definition"),
     columns: &[
         key("processInstanceKey", "p.key").lookup(),

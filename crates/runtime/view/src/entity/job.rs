@@ -36,6 +36,7 @@ pub const JOBS: Entity = Entity {
     name: "jobs",
     one: "a job",
     from: "all_job j LEFT JOIN process_definition d ON d.key = j.definition",
+    owner: Some("j.instance"),
     access: Access::of_process("j.definition"),
     columns: &[
         key("jobKey", "j.key").ordered().lookup(),

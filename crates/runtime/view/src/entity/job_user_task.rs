@@ -20,6 +20,7 @@ pub const JOB_USER_TASKS: Entity = Entity {
     from: "job_task j LEFT JOIN process_definition d ON d.key = j.definition \
            LEFT JOIN process_instance p ON p.key = j.instance \
            LEFT JOIN element n ON n.definition = j.definition AND n.id = j.element_id",
+    owner: Some("j.instance"),
     access: Access::of_process("j.definition"),
     columns: &[
         key("jobKey", "j.key").lookup(),

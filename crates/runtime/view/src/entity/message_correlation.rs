@@ -23,6 +23,7 @@ pub const MESSAGE_CORRELATIONS: Entity = Entity {
     one: "a correlated message subscription",
     from: "message_correlation c LEFT JOIN process_definition d ON d.key = c.definition \
            LEFT JOIN process_instance p ON p.key = c.instance",
+    owner: Some("c.instance"),
     access: Access::of_process("c.definition"),
     columns: &[
         key("messageKey", "c.message").lookup(),

@@ -26,6 +26,7 @@ pub const MESSAGE_SUBSCRIPTIONS: Entity = Entity {
            LEFT JOIN process_definition d ON d.key = s.definition \
            LEFT JOIN process_instance p ON p.key = s.instance \
            LEFT JOIN element n ON n.definition = s.definition AND n.id = s.element_id",
+    owner: Some("s.instance"),
     access: Access::of_process("s.definition"),
     columns: &[
         key("messageSubscriptionKey", "s.key").lookup(),

@@ -101,6 +101,8 @@ pub struct Entity {
     pub one: &'static str,
     /// The `FROM` clause of every query.
     pub(crate) from: &'static str,
+    /// The key of the process instance that a row is deleted with, if the sweep does that later.
+    pub(crate) owner: Option<&'static str>,
     /// Who may read a row.
     pub access: Access,
     /// The fields. The first is the key.
@@ -124,12 +126,18 @@ impl Entity {
             name: "",
             one: "",
             from,
+            owner: None,
             access,
             columns,
             of_its_partition: &[],
             is_everywhere: false,
             has_alternatives: false,
         }
+    }
+
+    /// The same with an [`Self::owner`].
+    pub(crate) const fn owned_by(self, instance: &'static str) -> Self {
+        Self { owner: Some(instance), ..self }
     }
 
     /// The entity with this name.

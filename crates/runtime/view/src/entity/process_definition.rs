@@ -21,6 +21,7 @@ pub const PROCESS_DEFINITIONS: Entity = Entity {
     name: "process-definitions",
     one: "a process definition",
     from: "kept_process_definition d",
+    owner: None,
     access: Access::Definition(permission!(ProcessDefinition: ReadProcessDefinition), "d.key"),
     columns: &[
         key("processDefinitionKey", "d.key").lookup(),

@@ -25,6 +25,7 @@ pub const PROCESS_INSTANCES: Entity = Entity {
     name: "process-instances",
     one: "a process instance",
     from: "process_instance p LEFT JOIN process_definition d ON d.key = p.definition",
+    owner: None,
     access: Access::ProcessInstance,
     columns: &[
         key("processInstanceKey", "p.key").ordered().lookup(),

@@ -19,6 +19,7 @@ pub const RESOURCES: Entity = Entity {
     name: "resources",
     one: "a resource",
     from: "(SELECT * FROM resource WHERE NOT is_deleted) r",
+    owner: None,
     access: Access::Definition(permission!(Resource: Read), "r.key"),
     columns: &[
         key("resourceKey", "r.key").lookup(),

@@ -30,6 +30,7 @@ pub const USER_TASKS: Entity = Entity {
     from: "user_task u LEFT JOIN process_definition d ON d.key = u.definition \
            LEFT JOIN process_instance p ON p.key = u.instance \
            LEFT JOIN element n ON n.definition = u.definition AND n.id = u.element_id",
+    owner: Some("u.instance"),
     access: Access::UserTask,
     columns: &[
         key("userTaskKey", "u.key").ordered().lookup(),

@@ -8,6 +8,7 @@ pub const VARIABLES: Entity = Entity {
     name: "variables",
     one: "a variable",
     from: "all_variable v",
+    owner: Some("v.instance"),
     access: Access::of_process(DEFINITION),
     columns: &[
         key("variableKey", "v.key").ordered().lookup(),

@@ -12,8 +12,8 @@ use crate::partition::ErasureReply;
 use crate::retention::erasure::{ErasureState, set_erases_documents};
 
 impl Indexer<'_> {
-    /// Brings the database to schema 6 at feature level 4. Not when it is opened: a broker with a new disk knows the
-    /// cluster's level only once it has entries.
+    /// Brings the database to schema 6 at feature level 4, and to 7 at level 5. Not when it is opened: a broker with a new
+    /// disk knows the cluster's level only once it has entries.
     pub(super) fn start_packing(&self) -> Result<(), ViewError> {
         let database = &self.partition.database;
         if !database.packs_rows()
@@ -24,6 +24,13 @@ impl Indexer<'_> {
             database.start_packing()?;
             database
                 .transact(|it| set_erases_documents(it, self.view.config().erases_documents))?;
+        }
+        if database.packs_rows()
+            && !database.has_zones()
+            && self.view.feature_level() >= FeatureLevel::V5
+            && self.view.free_bytes() >= SPACE_LOW_BYTES
+        {
+            database.start_zones()?;
         }
         Ok(())
     }

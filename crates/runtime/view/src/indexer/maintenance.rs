@@ -7,14 +7,15 @@ use skep_protocol::Feature;
 use tokio::time::Instant;
 
 use super::erasure::Erasure;
+use super::zones::ZoneBackfill;
 use crate::aggregate::{documents, rollups, states};
 use crate::batch::Batch;
 use crate::error::ViewError;
 use crate::files::has_room;
 use crate::limits::{
-    BUSY_MAINTENANCE_PAUSE, IDLE_MAINTENANCE_PAUSE_PER_VIEW, INSTANCES_EXPIRED_MIN,
-    MAINTENANCE_PAUSE, ROWS_BACKFILLED, ROWS_REMOVED_MIN, ROWS_WAITING_MAX, SPACE_LOW_BYTES,
-    TERMS_COMPACTED_MIN, VACUUM_STEPS, WAL_BYTES_KEPT,
+    BUSY_MAINTENANCE_PAUSE, IDLE_MAINTENANCE_PAUSE_PER_VIEW, INSTANCES_EXPIRED_EXTRA,
+    INSTANCES_EXPIRED_MIN, MAINTENANCE_PAUSE, ROWS_BACKFILLED, ROWS_REMOVED_MIN, ROWS_SWEPT_MIN,
+    ROWS_WAITING_MAX, SPACE_LOW_BYTES, TERMS_COMPACTED_MIN, VACUUM_STEPS, WAL_BYTES_KEPT,
 };
 use crate::partition::{ErasureReply, Partition};
 use crate::retention::clock::RetentionClock;
@@ -40,6 +41,7 @@ pub(crate) struct Maintenance {
     cleaner: Cleaner,
     compactor: Compactor,
     erasure: Erasure,
+    zones: ZoneBackfill,
     /// All optional indexes exist.
     is_indexed: bool,
     /// The warning about eviction has been logged.
@@ -64,6 +66,7 @@ impl Maintenance {
             cleaner: Cleaner::default(),
             compactor: Compactor::default(),
             erasure: Erasure::default(),
+            zones: ZoneBackfill::new(number),
             is_indexed: false,
             is_warned: false,
             incomplete: gauge!("skep_view_incomplete", "partition" => number.to_string()),
@@ -156,6 +159,10 @@ impl Maintenance {
         if is_scanning && self.view.config().erases_documents {
             return Ok(true);
         }
+        // Hidden rows slow searches down, so no more are hidden than the sweep removes.
+        let instances_max = instances_max + INSTANCES_EXPIRED_EXTRA;
+        let backlog = database.transact(|it| deletion::backlog(it, instances_max))?;
+        let instances_max = (instances_max - backlog).max(1);
         let is_deleting = database.transact(|it| deleted_definitions::resume(it, instances_max))?;
         if is_deleting {
             self.expiry.note_deletion();
@@ -163,11 +170,18 @@ impl Maintenance {
         let is_replicated = self.view.feature_level() >= Feature::RETENTION.level;
         let (is_expiring, removed) = database.transact(|transaction| {
             let expired = self.expiry.run(transaction, is_replicated, (instances_max, rows_max))?;
-            Ok((expired.is_more, expired.rows + deletion::sweep(transaction, rows_max)?))
+            // Zeroed pages pass through the WAL, which a nearly full disk has little room for.
+            let has_room = self.view.free_bytes() >= SPACE_LOW_BYTES;
+            let swept =
+                deletion::sweep(transaction, rows_max + usize::from(has_room) * ROWS_SWEPT_MIN)?;
+            let is_more = expired.is_more
+                || expired.rows >= rows_max
+                || deletion::backlog(transaction, 1)? > 0;
+            Ok((is_more, expired.rows + swept))
         })?;
         self.has_removed = removed > 0;
         database.transact(|it| self.cleaner.run(it, removed + database.take_swept()))?;
-        let is_removing = is_deleting || is_expiring || removed >= rows_max;
+        let is_removing = is_deleting || is_expiring;
         let is_freeing = self.free_space(is_removing)?;
         let is_erasing = self.erasure.step(database, is_removing)?;
         let is_compacting = self.view.free_bytes() >= SPACE_LOW_BYTES
@@ -176,7 +190,8 @@ impl Maintenance {
             database.flush_wal()?;
         }
         let is_counting = database.transact(states::count_older)?
-            || database.transact(|it| rollups::backfill(it, ROWS_BACKFILLED))?;
+            || database.transact(|it| rollups::backfill(it, ROWS_BACKFILLED))?
+            || self.zones.step(database, self.view.free_bytes())?;
         if !is_counting {
             self.add_index()?;
         }

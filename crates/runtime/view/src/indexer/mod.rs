@@ -9,6 +9,7 @@ mod quorum;
 mod reader;
 mod release;
 pub(crate) mod witness;
+mod zones;
 
 use std::pin::Pin;
 use std::sync::Arc;

@@ -193,13 +193,16 @@ pub(crate) fn candidates(
 }
 
 /// Makes the rows with these ascending keys plain, so that they can be updated. The plain table must have the same columns.
+/// `removed` sees each packed row.
 pub(crate) fn unpack(
     connection: &Connection,
     table: &Table,
     keys: impl Iterator<Item = u64>,
+    mut removed: impl FnMut(PackedRow<'_>) -> rusqlite::Result<()>,
 ) -> rusqlite::Result<()> {
     let keys = candidates(connection, table, keys)?;
     let count = remove_keys(connection, table, &keys, |row| {
+        removed(row)?;
         let Table { plain, columns, .. } = table;
         let (names, places) = (columns.join(", "), ", ?".repeat(columns.len()));
         let sql = format!("INSERT INTO {plain} (key, {names}) VALUES (?{places})");

@@ -145,6 +145,7 @@ impl History {
             _ => (self.key % 1_000).to_string(),
         };
         let name = ["amount", "total", "größe"][identity.key as usize % 3];
+        batch.counters.variable_names(1 + identity.instance % 2).add(name.as_bytes());
         batch.variables.add(identity, name, |json| json.push_str(&value));
     }
 
@@ -228,6 +229,7 @@ fn writes_and_deletions_leave_the_same_rows() {
             }
         }
         let [_, packing] = both;
+        crate::zone::tests::assert_consistent(&packing, seed);
         let rows = |table| select(&packing, &format!("SELECT 1 FROM {table}")).len();
         packing.write(&history.batch(300), Watermark::default()).unwrap();
         assert!(PACKED.into_iter().all(|table| rows(table) > 0), "seed {seed}");
@@ -423,7 +425,11 @@ fn queries(database: &Database) -> Vec<ViewQuery> {
             }
             if entity.name == statistic::ELEMENTS.over.name {
                 let statistic = statistic::ELEMENTS.name.to_owned();
-                queries.push(ViewQuery::Count(StatisticQuery { statistic, search, step_ms: 0 }));
+                queries.push(ViewQuery::Count(StatisticQuery {
+                    statistic,
+                    search,
+                    ..StatisticQuery::default()
+                }));
             }
         }
     }
@@ -439,7 +445,9 @@ fn execute(partition: &Partition, question: &ViewQuery) -> (ViewResponse, u64) {
 #[test]
 fn searches_keep_their_results_and_their_indexes() {
     let (mut history, plain, packing) =
-        (History::new(7), Database::in_memory().unwrap(), Database::packing());
+        (History::new(7), Database::in_memory().unwrap(), Database::in_memory().unwrap());
+    // Without zones, so that both use their indexes.
+    packing.start_packing().unwrap();
     plain.transact(|it| it.execute_batch(WITHOUT_VIRTUAL_TABLES)).unwrap();
     let both = [plain, packing].map(|it| Partition::new(1, it).unwrap());
     for _ in 0..10 {

@@ -1,7 +1,7 @@
 //! The view of one partition: the state that its indexer shares with searches, backups and other replicas.
 
 mod delta_sender;
-mod query;
+pub(crate) mod query;
 pub(crate) mod report;
 mod sender;
 mod snapshots;

@@ -79,7 +79,7 @@ pub(crate) fn run(
     }
     let file = StagedFile::create(path, SALVAGING)?;
     let target = Database::open_at(file.path(), level)?;
-    if version == schema::PACKED_VERSION {
+    if version >= schema::PACKED_VERSION {
         target.start_packing()?;
     }
     // Damage can keep a file of an earlier release from getting those tables, and this column with them.
@@ -141,11 +141,11 @@ pub(crate) fn record_loss(
     database.flush_wal().map(drop)
 }
 
-/// The tables of the history, and whether each has row ids.
+/// The tables of the history, and whether each has row ids. The maintenance builds the zone maps again.
 fn tables(connection: &Connection) -> rusqlite::Result<Vec<(String, bool)>> {
     let mut all = connection.prepare(
         "SELECT name, NOT wr FROM pragma_table_list WHERE schema = 'main' AND type = 'table'
-         AND name NOT GLOB 'sqlite_*' AND name != 'rollback_window' ORDER BY name",
+         AND name NOT GLOB 'sqlite_*' AND name NOT GLOB 'zone*' AND name != 'rollback_window' ORDER BY name",
     )?;
     all.query_map([], |row| row.try_into())?.collect()
 }

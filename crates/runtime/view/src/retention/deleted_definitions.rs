@@ -55,9 +55,7 @@ fn delete_slice(
     let instances = ended
         .query_map((key, instances_max), |row| row.get(0))?
         .collect::<rusqlite::Result<Vec<Key>>>()?;
-    for instance in &instances {
-        deletion::delete(transaction, *instance)?;
-    }
+    deletion::delete_all(transaction, instances.iter().copied())?;
     let decisions =
         transaction.prepare_cached(DECISION_INSTANCES)?.execute((key, instances_max))?;
     if instances.len() + decisions < instances_max {

@@ -1,15 +1,15 @@
 //! Deletion of history.
 //!
 //! Retention deletes an instance with those that it called; a delete command deletes it alone. The instance's row is removed
-//! at once, and its key is queued in the table `doomed`. Its other rows are then *swept*: in the same transaction for a
-//! command, whose effect a search must see, and otherwise in small batches, so that the log does not wait.
+//! at once, and its key is queued in the table `doomed`, which hides its other rows from searches. Those are then
+//! *swept* in bulk: in the same transaction as far as that keeps it short, and otherwise by the maintenance.
 
 pub(crate) mod bulk;
 mod counts;
 mod packed;
 mod variables;
 
-use rusqlite::Transaction;
+use rusqlite::{OptionalExtension, Transaction};
 use skep_protocol::Key;
 
 use super::{erasure, origin};
@@ -69,17 +69,35 @@ pub(crate) fn doom(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Re
 
 /// Deletes one instance. Those that it called stay, and become roots that expire when their former root would.
 pub(crate) fn delete(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Result<()> {
-    // The engine cannot tell the key of an ended instance from that of an ended element.
-    if transaction
-        .prepare_cached("SELECT 1 FROM process_instance WHERE key = ?")?
-        .exists([instance])?
-    {
-        origin::pass_on(transaction, instance)?;
-        let detach = "UPDATE process_instance SET parent = 0, parent_element = 0 WHERE parent = ? AND parent != 0";
-        transaction.prepare_cached(detach)?.execute([instance])?;
-        doom(transaction, instance)?;
+    delete_all(transaction, [instance])
+}
+
+/// [`delete`] for each of some instances, callers first.
+pub(crate) fn delete_all(
+    transaction: &Transaction<'_>,
+    instances: impl IntoIterator<Item = Key>,
+) -> rusqlite::Result<()> {
+    let mut stored = Vec::new();
+    for instance in instances {
+        let sql = "SELECT EXISTS (SELECT 1 FROM process_instance WHERE parent = ?1 AND parent != 0)
+            OR EXISTS (SELECT 1 FROM retention_origin WHERE root = ?1) FROM process_instance WHERE key = ?1";
+        let is_origin = transaction.prepare_cached(sql)?.query_row([instance], |row| row.get(0));
+        // The engine cannot tell the key of an ended instance from that of an ended element.
+        let Some(is_origin) = is_origin.optional()? else { continue };
+        if is_origin {
+            origin::pass_on(transaction, instance)?;
+            let detach = "UPDATE process_instance SET parent = 0, parent_element = 0 WHERE parent = ? AND parent != 0";
+            transaction.prepare_cached(detach)?.execute([instance])?;
+        }
+        stored.push(instance);
     }
-    Ok(())
+    bulk::doom(transaction, stored)
+}
+
+/// The number of doomed instances, up to `max`.
+pub(crate) fn backlog(transaction: &Transaction<'_>, max: usize) -> rusqlite::Result<usize> {
+    let sql = "SELECT count(*) FROM (SELECT 1 FROM doomed LIMIT ?)";
+    transaction.prepare_cached(sql)?.query_row([max], |row| row.get(0))
 }
 
 /// Deletes the decision instances of one evaluation.
@@ -170,11 +188,6 @@ pub(crate) fn sweep(transaction: &Transaction<'_>, rows_max: usize) -> rusqlite:
         removed += sweep_range(transaction, (first, last), rows_max - removed)?;
     }
     Ok(removed)
-}
-
-/// Removes all rows of one doomed instance. Returns their number.
-pub(crate) fn sweep_one(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Result<usize> {
-    sweep_range(transaction, (instance, instance), u32::MAX as usize)
 }
 
 fn sweep_range(
@@ -304,6 +317,10 @@ mod tests {
         "undercount",
         "document_reference",
         "deleted_instance",
+        "zone",
+        "zone_element",
+        "zone_tally",
+        "zone_progress",
     ];
 
     #[test]

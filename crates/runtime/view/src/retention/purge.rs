@@ -4,9 +4,14 @@ use rusqlite::Transaction;
 
 use super::erasure;
 use crate::schema::coverage::{Coverage, Gap};
+use crate::zone;
 
 /// Deletes all history, and the record of gaps in it.
 pub(crate) fn clear(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    zone::changes::discard(|| delete_all(transaction))
+}
+
+fn delete_all(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
     let all = (0, i64::MAX.cast_unsigned());
     erasure::note_deletion(transaction, all)?;
     transaction.execute("INSERT OR IGNORE INTO doomed SELECT key FROM process_instance", [])?;
@@ -16,7 +21,7 @@ pub(crate) fn clear(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
     // Tables with delete triggers go last, when their triggers have nothing left to update.
     let mut tables = transaction.prepare(
         "SELECT name FROM sqlite_schema t WHERE type = 'table' AND name NOT IN ('place', 'retention', 'rollback_window')
-         AND name NOT IN ('erasure', 'document_reference', 'deleted_instance') AND name NOT GLOB 'sqlite_*'
+         AND name NOT IN ('erasure', 'document_reference', 'deleted_instance', 'zone_progress') AND name NOT GLOB 'sqlite_*'
          ORDER BY EXISTS (SELECT 1 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = t.name), name",
     )?;
     let tables = tables.query_map([], |row| row.get(0))?;
@@ -24,7 +29,8 @@ pub(crate) fn clear(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
         transaction.execute_batch(&format!("DELETE FROM \"{table}\""))?;
     }
     transaction.execute_batch(
-        "UPDATE place SET since = NULL, evicted = NULL, unaudited = NULL, counted_from = 0, rolled_up_from = 0",
+        "UPDATE place SET since = NULL, evicted = NULL, unaudited = NULL, counted_from = 0, rolled_up_from = 0;
+         UPDATE zone_progress SET first_zone = 0, end_zone = 0",
     )
 }
 

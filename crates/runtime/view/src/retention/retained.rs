@@ -49,10 +49,9 @@ pub(crate) fn list(
     connection: &Connection,
     query: &RetainedQuery,
 ) -> Result<ViewResponse, ViewError> {
-    let snapshot = connection.unchecked_transaction()?;
-    let position = snapshot.query_row("SELECT position FROM place", [], |row| row.get(0))?;
+    let position = connection.query_row("SELECT position FROM place", [], |row| row.get(0))?;
     let (mut keys, mut ends_ms) = (Vec::new(), Vec::new());
-    all(&snapshot, &query.record, (query.after_ms, query.until_ms), |key, ended| {
+    all(connection, &query.record, (query.after_ms, query.until_ms), |key, ended| {
         keys.push(key);
         ends_ms.push(ended.cast_unsigned());
         Ok((keys.len() as u64) < query.limit)

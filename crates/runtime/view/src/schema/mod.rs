@@ -25,8 +25,11 @@ const STEPS: &[&str] = &[
 /// so it has no migration, and a database gets it only at feature level 4.
 pub(crate) const PACKED_VERSION: i64 = 6;
 
+/// The version of a database that has zone maps, which earlier releases would not maintain. It has them from feature level 5.
+pub(crate) const ZONED_VERSION: i64 = 7;
+
 const _: () =
-    assert!(STEPS.len() < PACKED_VERSION as usize, "the next migration has to skip that version");
+    assert!(STEPS.len() < PACKED_VERSION as usize, "the next migration has to skip those versions");
 
 /// Additions without a version, each with a table or index that it creates. Earlier releases ignore them and
 /// keep writing, so a rollback stays possible; each has to cope with rows that were written without it.
@@ -46,6 +49,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("retention", include_str!("retention.sql")),
     ("retention_audit", include_str!("retention_audit.sql")),
     ("undercount", include_str!("undercounts.sql")),
+    ("zone", include_str!("zones.sql")),
 ];
 
 /// The tables that only a database of [`PACKED_VERSION`] is sure to have. Below it they are empty, or missing.
@@ -67,8 +71,8 @@ pub(crate) fn version(connection: &Connection, path: &str) -> Result<i64, ViewEr
     if found == rollback::USER_VERSION {
         found = rollback::schema(connection)?.unwrap_or(found);
     }
-    if found > PACKED_VERSION {
-        return Err(ViewError::Newer { path: path.to_owned(), found, known: PACKED_VERSION });
+    if found > ZONED_VERSION {
+        return Err(ViewError::Newer { path: path.to_owned(), found, known: ZONED_VERSION });
     }
     Ok(found)
 }

@@ -29,34 +29,32 @@ pub(crate) fn run(
     if !query.is_valid() {
         return Err(ViewError::Unknown);
     }
-    // One snapshot for all statements, so that the series adds up to the totals.
-    let snapshot = connection.unchecked_transaction()?;
     let definition = query.definition;
     let is_readable = match caller {
         Some(caller) => caller.definitions(READ_INSTANCE).binary_search(&definition).is_ok(),
-        None => snapshot
+        None => connection
             .prepare_cached("SELECT 1 FROM process_definition WHERE key = ?")?
             .exists([definition.cast_signed()])?,
     };
     if !is_readable {
         return Ok(ViewResponse::default());
     }
-    if rolled_up_from(&snapshot)? > 0 {
+    if rolled_up_from(connection)? > 0 {
         return Err(ViewError::Backfilling);
     }
     let mut result = Analytics {
-        history_since_ms: snapshot.query_row("SELECT since FROM place", [], |row| row.get(0))?,
-        is_incomplete: !Coverage::load(&snapshot)?.is_complete(),
+        history_since_ms: connection.query_row("SELECT since FROM place", [], |row| row.get(0))?,
+        is_incomplete: !Coverage::load(connection)?.is_complete(),
         ..Analytics::default()
     };
-    scan(&snapshot, ALL_ELEMENTS, definition, (query.from_ms, query.to_ms), |row| {
+    scan(connection, ALL_ELEMENTS, definition, (query.from_ms, query.to_ms), |row| {
         result.elements.entry(row.get(5)?).or_default().add(&read_metrics(row)?);
         Ok(())
     })?;
     result.process = result.elements.remove(PROCESS_ID).unwrap_or_default();
     for bucket in query.buckets() {
         let mut counts = Counts::default();
-        scan(&snapshot, PROCESS_ONLY, definition, bucket, |row| {
+        scan(connection, PROCESS_ONLY, definition, bucket, |row| {
             read_counts(row).map(|more| counts.add(more))
         })?;
         result.series.push(counts);

@@ -1,6 +1,4 @@
-//! Aggregating queries: statistics, and the keys of all matches.
-
-use std::fmt::Write;
+//! Aggregating queries: statistics.
 
 use rusqlite::{Connection, params_from_iter};
 use skep_protocol::{Key, NO_KEY};
@@ -9,14 +7,29 @@ use skep_search::{Kind, Search, Test, Value};
 use super::caller::Caller;
 use super::filter::Query;
 use super::result::values;
+use super::{Context, Progress, visits};
 use crate::aggregate::states;
-use crate::entity::Entity;
 use crate::error::ViewError;
 use crate::limits::RESPONSE_BYTES_MAX;
-use crate::request::{SearchQuery, StatisticQuery, ViewResponse};
-use crate::statistic::{Group, Statistic};
+use crate::request::{StatisticQuery, ViewResponse};
+use crate::statistic::{ELEMENTS, Group, Statistic};
 
-/// Computes this partition's part of a statistic.
+/// Runs the next step of a statistic; `None` if it needs another.
+pub(crate) fn step(
+    connection: &Connection,
+    request: &StatisticQuery,
+    caller: Option<&Caller<'_>>,
+    progress: &mut Progress,
+) -> Result<Option<ViewResponse>, ViewError> {
+    if request.counts_instances && request.statistic == ELEMENTS.name {
+        let context =
+            Context { connection, caller, entity: ELEMENTS.over, search: &request.search };
+        return visits::step(context, progress);
+    }
+    run(connection, request, caller).map(Some)
+}
+
+/// Computes this partition's part of a statistic in one statement.
 pub(crate) fn run(
     connection: &Connection,
     request: &StatisticQuery,
@@ -113,29 +126,6 @@ fn definition(statistic: &Statistic, search: &Search) -> Option<Key> {
         }
         _ => None,
     }
-}
-
-/// The keys of all matches of a search, up to its limit.
-pub(crate) fn keys(
-    connection: &Connection,
-    SearchQuery { entity, search, .. }: &SearchQuery,
-    caller: Option<&Caller<'_>>,
-) -> Result<ViewResponse, ViewError> {
-    let entity = Entity::named(entity).ok_or(ViewError::Unknown)?;
-    // The key of a decision instance is text. Commands name its evaluation.
-    let key = if entity.name == crate::entity::DECISION_INSTANCES.name {
-        "DISTINCT +i.evaluation"
-    } else {
-        entity.columns.first().ok_or(ViewError::Unknown)?.sql
-    };
-    let mut query = Query::new(connection, caller);
-    query.sql = format!("SELECT {key} FROM {} WHERE ", entity.from);
-    query.conditions(entity, search)?;
-    // Unordered, so that SQLite picks the index by the conditions.
-    let _ = write!(query.sql, " LIMIT {}", search.limit);
-    let mut statement = connection.prepare_cached(&query.sql)?;
-    let found = statement.query_map(params_from_iter(query.parameters), |row| row.get(0))?;
-    Ok(ViewResponse { keys: found.collect::<Result<_, _>>()?, ..ViewResponse::default() })
 }
 
 /// The sum of `usage` up to a minute, with the position that it reflects. The gap audit compares it between replicas.

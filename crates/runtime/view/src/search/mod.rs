@@ -1,229 +1,114 @@
 //! Read queries: translates searches, statistics and analytics into SQL. User input is always a bound parameter.
+//!
+//! A search takes one of three ways, which [`plan`] chooses. [`indexed`] runs one statement over SQLite's indexes. [`zoned`]
+//! reads only the ranges of keys that the zone maps cannot rule out. If those are many, it becomes a [`scan`] in slices.
 
 pub(crate) mod analytics;
 pub(crate) mod caller;
 pub(crate) mod count;
 pub(crate) mod documents;
 mod filter;
+mod indexed;
+mod page;
+mod plan;
+mod range;
 mod result;
+pub(crate) mod scan;
+mod visits;
+mod zoned;
 
-use std::fmt::Write;
-
-use rusqlite::types::Value as Parameter;
-use rusqlite::{Connection, OptionalExtension, params_from_iter};
-use skep_search::{Condition, FieldKind, Order, Search, Test};
+use rusqlite::{Connection, OptionalExtension};
+use skep_search::{Order, Search};
 
 use self::caller::Caller;
-use self::filter::{Query, plain, selectivity};
-use self::result::Writer;
-use crate::entity::Entity;
-use crate::entity::column::{Column, Selectivity};
+use self::page::Page;
+use self::plan::Plan;
+use self::scan::{Goal, Scan};
+use crate::entity::{Entity, Values};
 use crate::error::ViewError;
-use crate::limits::{RESPONSE_BYTES_MAX, ROWS_SCANNED_MAX};
-use crate::request::{FileQuery, Found, SearchQuery, ViewResponse};
+use crate::limits::ROWS_UNZONED_MAX;
+use crate::request::{FileQuery, SearchQuery, ViewResponse};
 
-/// Runs a search.
-pub(crate) fn run(
-    connection: &Connection,
-    request: &SearchQuery,
-    caller: Option<&Caller<'_>>,
-) -> Result<ViewResponse, ViewError> {
-    let entity = Entity::named(&request.entity).ok_or(ViewError::Unknown)?;
-    let search = &request.search;
-    let mut response = ViewResponse::default();
-    if search.count_max > 0 {
-        response.total = count(connection, entity, search, caller)?;
-    }
-    if search.limit > 0 {
-        if search.count_max > 0 && response.total == 0 {
-            return Ok(response);
-        }
-        let are_few =
-            search.count_max > response.total || selectivity(entity, search) == Selectivity::Lookup;
-        let scans_first = !are_few && is_ordered(entity, search);
-        if scans_first {
-            rows(connection, caller, entity, request, Plan::OrderedScan, &mut response)?;
-        }
-        if !scans_first
-            || !response.is_cut && (response.rows.len() as u64) < u64::from(search.limit)
-        {
-            response.rows.clear();
-            let plan = if are_few { Plan::CollectAndSort } else { Plan::Planner };
-            rows(connection, caller, entity, request, plan, &mut response)?;
-        }
-    }
-    Ok(response)
-}
-
-fn count(
-    connection: &Connection,
-    entity: &Entity,
-    search: &Search,
-    caller: Option<&Caller<'_>>,
-) -> Result<u64, ViewError> {
-    let mut query = Query::new(connection, caller);
-    let _ = write!(query.sql, "SELECT count(*) FROM (SELECT 1 FROM {} WHERE ", entity.from);
-    query.conditions(entity, search)?;
-    let _ = write!(query.sql, " LIMIT {})", search.count_max);
-    let mut statement = connection.prepare_cached(&query.sql)?;
-    Ok(statement.query_row(params_from_iter(query.parameters), |row| row.get(0))?)
-}
-
-/// How a search finds its page.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Plan {
-    /// There are few matches: collect all, then sort them.
-    CollectAndSort,
-    /// There are many matches: scan only the first rows in sort order, which probably hold a full page. Collecting and
-    /// sorting would take time in proportion to the number of matches.
-    OrderedScan,
-    /// SQLite's planner decides.
-    Planner,
-}
-
-/// Whether a search has a filter, and an index provides its sort order.
-fn is_ordered(entity: &Entity, search: &Search) -> bool {
-    let is_ordered = |order: &Order| entity.column(order.field).is_some_and(|it| it.is_ordered);
-    !(search.conditions.is_empty() && search.any.is_empty()) && search.order.iter().all(is_ordered)
-}
-
-/// Appends a page of rows to the response.
-fn rows(
-    connection: &Connection,
-    caller: Option<&Caller<'_>>,
+/// What a query has to know in each step.
+#[derive(Clone, Copy)]
+struct Context<'a> {
+    connection: &'a Connection,
+    caller: Option<&'a Caller<'a>>,
     entity: &'static Entity,
+    search: &'a Search,
+}
+
+/// What a query keeps between its steps, each of which is a read transaction.
+#[derive(Default)]
+pub(crate) struct Progress {
+    /// The first step has reached its time limit.
+    pub(crate) is_slow: bool,
+    scan: Option<Scan>,
+}
+
+/// Runs the next step of a search; `None` if it needs another.
+pub(crate) fn step(
+    connection: &Connection,
     request: &SearchQuery,
-    plan: Plan,
-    response: &mut ViewResponse,
-) -> Result<(), ViewError> {
-    let search = &request.search;
-    let mut query = Query::new(connection, caller);
-    query.finds_all = plan == Plan::CollectAndSort;
-    query.sql.push_str("SELECT ");
-    let values = request.values();
-    let shown = entity.columns.iter().filter(|column| column.is_shown(values));
-    for column in shown {
-        let sql = query.shown(column);
-        let _ = write!(query.sql, "{sql}, ");
-    }
-    for (index, order) in search.order.iter().enumerate() {
-        let comma = if index == 0 { "" } else { ", " };
-        let _ = write!(query.sql, "{comma}{} AS s{index}", sorted(entity, *order)?);
-    }
-    if plan == Plan::OrderedScan {
-        query.first_rows(entity, search)?;
-        query.conditions(entity, search)?;
-    } else {
-        let _ = write!(query.sql, " FROM {} WHERE ", entity.from);
-        query.conditions(entity, search)?;
-        query.after_cursor(entity, search)?;
-    }
-    // A unary plus keeps SQLite from scanning the index of the sort order.
-    query.order(entity, search, if plan == Plan::CollectAndSort { "+" } else { "" })?;
-    let _ = write!(query.sql, " LIMIT {}", search.limit);
-    let mut statement = connection.prepare_cached(&query.sql)?;
-    let mut found = statement.query(params_from_iter(query.parameters))?;
-    let writer = Writer { entity, values };
-    let mut bytes = 0;
-    while let Some(row) = found.next()? {
-        if bytes > RESPONSE_BYTES_MAX {
-            response.is_cut = true;
-            break;
-        }
-        let (json, shown) = writer.row(row)?;
-        bytes += json.len();
-        let place = result::values(row, shown..shown + search.order.len())?;
-        response.rows.push(Found { place, json });
-    }
-    Ok(())
+    caller: Option<&Caller<'_>>,
+    progress: &mut Progress,
+) -> Result<Option<ViewResponse>, ViewError> {
+    let entity = Entity::named(&request.entity).ok_or(ViewError::Unknown)?;
+    let context = Context { connection, caller, entity, search: &request.search };
+    find(context, Some(request.values()), progress)
 }
 
-/// Whether all matches have the same text or key in a field. SQLite cannot skip such a sort term for a virtual table.
-fn is_constant(entity: &Entity, search: &Search, field: i32) -> bool {
-    let is_equality =
-        |it: &Condition| it.field == field && it.test() == Test::In && it.operands.len() == 1;
-    let is_plain = |it: &Column| {
-        matches!(it.kind, FieldKind::Text | FieldKind::Key) && !it.is_list && !it.is_ordered
-    };
-    entity.column(field).is_some_and(is_plain) && search.conditions.iter().any(is_equality)
+/// Like [`step`], for the lowest keys of the matches, up to the limit of the search.
+pub(crate) fn keys(
+    connection: &Connection,
+    request: &SearchQuery,
+    caller: Option<&Caller<'_>>,
+    progress: &mut Progress,
+) -> Result<Option<ViewResponse>, ViewError> {
+    let entity = Entity::named(&request.entity).ok_or(ViewError::Unknown)?;
+    let order = vec![Order { field: 0, descending: false }];
+    let search = &Search { order, after: Vec::new(), count_max: 0, ..request.search.clone() };
+    let context = Context { connection, caller, entity, search };
+    if entity.name == crate::entity::DECISION_INSTANCES.name {
+        return indexed::evaluations(context).map(Some);
+    }
+    find(context, None, progress)
 }
 
-/// The sort expression of a field. Enumerations sort by name, not by number.
-fn sorted(entity: &Entity, order: Order) -> Result<String, ViewError> {
-    let column = entity.column(order.field).filter(|it| it.sorts).ok_or(ViewError::Unknown)?;
-    let FieldKind::Choice(names) = column.kind else { return Ok(column.sql.to_owned()) };
-    let mut sql = format!("CASE {}", column.sql);
-    for (number, name) in names.iter().enumerate() {
-        let _ = write!(sql, " WHEN {number} THEN '{name}'");
+/// Without `values`, it returns only keys.
+fn find(
+    context: Context<'_>,
+    values: Option<Values>,
+    progress: &mut Progress,
+) -> Result<Option<ViewResponse>, ViewError> {
+    if progress.scan.is_some() {
+        return scan::resume(context, &mut progress.scan);
     }
-    sql.push_str(" END");
-    Ok(sql)
-}
-
-impl Query<'_> {
-    /// Appends a `FROM` clause that is limited to the first rows after the cursor.
-    fn first_rows(&mut self, entity: &Entity, search: &Search) -> Result<(), ViewError> {
-        // The clause consists of a table, its alias and the joins.
-        let mut words = entity.from.splitn(3, ' ');
-        let mut word = || words.next().unwrap_or_default();
-        let (table, name, joined) = (word(), word(), word());
-        let _ = write!(self.sql, " FROM (SELECT * FROM {table} {name} WHERE 1");
-        self.after_cursor(entity, search)?;
-        self.order(entity, search, "")?;
-        let _ = write!(self.sql, " LIMIT {ROWS_SCANNED_MAX}) {name} {joined} WHERE ");
-        Ok(())
-    }
-
-    fn order(&mut self, entity: &Entity, search: &Search, plus: &str) -> Result<(), ViewError> {
-        self.sql.push_str(" ORDER BY ");
-        let last = search.order.last();
-        let terms = search
-            .order
-            .iter()
-            .filter(|it| Some(*it) == last || !is_constant(entity, search, it.field));
-        for (index, order) in terms.enumerate() {
-            let comma = if index == 0 { "" } else { ", " };
-            let direction = if order.descending { " DESC" } else { "" };
-            let _ = write!(self.sql, "{comma}{plus}{}{direction}", sorted(entity, *order)?);
+    let indexed =
+        |context| values.map_or_else(|| indexed::keys(context), |it| indexed::run(context, it));
+    match plan::choose(context, progress.is_slow)? {
+        Plan::Indexed => indexed(context).map(Some),
+        Plan::Narrowed(search) => indexed(Context { search: &search, ..context }).map(Some),
+        Plan::Zoned(zones) if zones.rows <= skep_env::knob!(ROWS_UNZONED_MAX) => {
+            indexed(context).map(Some)
         }
-        Ok(())
-    }
-
-    /// Appends the condition that a row sorts after the cursor. NULL sorts first.
-    fn after_cursor(&mut self, entity: &Entity, search: &Search) -> Result<(), ViewError> {
-        if search.after.is_empty() {
-            return Ok(());
-        }
-        let mut equal = String::new();
-        let mut alternatives = Vec::new();
-        let last = search.order.len().saturating_sub(1);
-        for (index, (order, value)) in search.order.iter().zip(&search.after).enumerate() {
-            let sql = sorted(entity, *order)?;
-            let follows = match (&value.kind, order.descending) {
-                (None, true) => "0".to_owned(),
-                (None, false) => format!("{sql} IS NOT NULL"),
-                (Some(kind), descending) => {
-                    let place = self.parameter(plain(kind));
-                    if descending && order.field == 0 {
-                        // The key is never NULL, and a plain range begins at the cursor.
-                        format!("{sql} < {place}")
-                    } else if descending {
-                        format!("({sql} < {place} OR {sql} IS NULL)")
-                    } else {
-                        format!("{sql} > {place}")
-                    }
-                }
-            };
-            alternatives.push(format!("({equal}{follows})"));
-            if index == last {
-                break;
+        Plan::Zoned(mut zones) => {
+            let total = zones.count()?;
+            let mut page = Page::new(context.search, values);
+            if let Some(total) = total
+                && (total == 0 && context.search.count_max > 0 || zones.fill(&mut page)?)
+            {
+                page.load(context, zones.source.identity)?;
+                return Ok(Some(page.response(total)));
             }
-            let same = value.kind.as_ref().map_or(Parameter::Null, plain);
-            let same = self.parameter(same);
-            let _ = write!(equal, "{sql} IS {same} AND ");
+            let goal = Goal::page(context.search, values, total);
+            progress.scan = Some(Scan::of_zones(zones.source, goal));
+            Ok(None)
         }
-        let _ = write!(self.sql, " AND ({})", alternatives.join(" OR "));
-        Ok(())
+        Plan::Variables => {
+            progress.scan = Some(Scan::of_variables(context.search, values));
+            scan::resume(context, &mut progress.scan)
+        }
     }
 }
 

@@ -13,6 +13,7 @@ use crate::entity::column::{Column, Shown};
 use crate::entity::{Entity, Values};
 use crate::error::ViewError;
 use crate::limits::VALUE_CHARS_MAX;
+use crate::request::Found;
 
 /// Writes the rows of an entity.
 pub(crate) struct Writer {
@@ -21,8 +22,8 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    /// A row as JSON, and the number of columns that it used.
-    pub(crate) fn row(&self, row: &Row<'_>) -> Result<(String, usize), ViewError> {
+    /// A row as JSON, and its sort key, which has so many columns after the shown ones.
+    pub(crate) fn found(&self, row: &Row<'_>, sorted: usize) -> Result<Found, ViewError> {
         let mut json = String::with_capacity(512);
         let mut index = 0;
         for column in self.entity.columns.iter().filter(|column| column.is_shown(self.values)) {
@@ -33,7 +34,7 @@ impl Writer {
             index += 1;
         }
         json.push('}');
-        Ok((json, index))
+        Ok(Found { place: values(row, index..index + sorted)?, json })
     }
 
     fn value(&self, column: &Column, value: ValueRef<'_>, json: &mut String) {

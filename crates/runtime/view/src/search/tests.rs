@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 use rand::rngs::SmallRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
-use skep_search::{Alternative, Cell, Condition, Row, Test, Value, compare};
+use rusqlite::types::Value as Parameter;
+use skep_search::{Alternative, Cell, Condition, FieldKind, Row, Test, Value, compare};
 
 use super::*;
 use crate::batch::{Batch, Element, Watermark};
 use crate::database::Database;
 use crate::entity::column::Column;
 use crate::entity::{ALL, PROCESS_INSTANCES, USER_TASKS, Values};
+use crate::request::Found;
 use crate::schema::row::Id;
 
 const TEXTS: [&str; 6] = ["", "order", "Order", "pay me", "ordér", "a_b%c"];
@@ -62,6 +64,7 @@ fn database(random: &mut SmallRng) -> Database {
         };
         let name = ["a", "b"].choose(random).expect("some");
         let value = ["1", "\"order\"", "null"].choose(random).expect("some");
+        (1..6).for_each(|it| batch.counters.variable_names(it).add(name.as_bytes()));
         batch.variables.add(identity, name, |json| json.push_str(value));
         let row = batch.element_instances.row(2_000 + key);
         (row.instance, row.definition) = (Some(instance), Some(few(random)));
@@ -88,6 +91,7 @@ fn database(random: &mut SmallRng) -> Database {
         row.error_message = random.random_bool(0.5).then(|| text(random));
         let row = batch.decision_instances.entry(format!("{key}-1")).or_default();
         row.instance = Some(random.random_range(10..40));
+        (row.evaluation, row.decision) = (Some(key), Some(few(random)));
         row.decision_name = Some(text(random));
         row.failure = random.random_bool(0.5).then(|| text(random));
         row.state = Some(random.random_range(0..2));
@@ -100,6 +104,7 @@ fn database(random: &mut SmallRng) -> Database {
     let database = Database::in_memory().expect("a database");
     if random.random_bool(0.5) {
         database.start_packing().expect("a new version");
+        database.start_zones().expect("a new version");
     }
     database.write(&batch, Watermark::default()).expect("written");
     if random.random_bool(0.5) {
@@ -108,8 +113,17 @@ fn database(random: &mut SmallRng) -> Database {
     database
 }
 
+fn run(connection: &Connection, query: &SearchQuery) -> Result<ViewResponse, ViewError> {
+    let mut progress = Progress::default();
+    loop {
+        if let Some(response) = step(connection, query, None, &mut progress)? {
+            return Ok(response);
+        }
+    }
+}
+
 /// The values of a row's fields: several values where the database has a list.
-struct Whole(Vec<Vec<Value>>);
+pub(super) struct Whole(Vec<Vec<Value>>);
 
 impl Row for Whole {
     fn cell(&self, field: i32) -> Cell<'_> {
@@ -140,7 +154,7 @@ impl Whole {
 }
 
 /// All rows of an entity with all fields, without a condition.
-fn all(connection: &Connection, entity: &Entity) -> Vec<Whole> {
+pub(super) fn all(connection: &Connection, entity: &Entity) -> Vec<Whole> {
     // Fields of related tables are skipped.
     let sql_of = |column: &Column| {
         if column.related.is_some() || column.is_relation { "NULL" } else { column.sql }
@@ -171,7 +185,11 @@ fn all(connection: &Connection, entity: &Entity) -> Vec<Whole> {
 }
 
 /// A condition on a field, with values that some rows have.
-fn condition(random: &mut SmallRng, entity: &Entity, rows: &[Whole]) -> Option<Condition> {
+pub(super) fn condition(
+    random: &mut SmallRng,
+    entity: &Entity,
+    rows: &[Whole],
+) -> Option<Condition> {
     let fields = entity.fields();
     let field = fields.choose(random)?;
     let is_compared = !matches!(field.kind, FieldKind::Variables | FieldKind::Or);
@@ -219,7 +237,7 @@ fn random_searches_give_what_a_look_at_each_row_gives() {
         for _ in 0..100 {
             let entity = *ALL.choose(&mut random).expect("some");
             let run = |searched: &SearchQuery| {
-                database.read(|connection| run(connection, searched, None)).expect("an answer")
+                database.read(|connection| run(connection, searched)).expect("an answer")
             };
             let rows = database.read(|connection| Ok(all(connection, entity))).expect("rows");
             let conditions = |random: &mut SmallRng, most: usize| {
@@ -329,8 +347,7 @@ fn variables_lead_to_whose_they_are() {
             let search =
                 Search { conditions: vec![condition], order, limit: 100, ..Search::default() };
             let searched = SearchQuery { entity: entity.name.to_owned(), search, values: 0 };
-            let answer =
-                database.read(|connection| run(connection, &searched, None)).expect("an answer");
+            let answer = database.read(|connection| run(connection, &searched)).expect("an answer");
             let found: Vec<Value> = answer.rows.iter().map(|row| row.place[0].clone()).collect();
             assert_eq!(found, expected, "seed {seed}: {searched:?}");
         }
@@ -351,11 +368,13 @@ fn an_element_leads_to_its_instances_whether_it_is_rare_or_common() {
             };
             let search =
                 Search { conditions: vec![condition], count_max: 100, ..Search::default() };
+            let query =
+                SearchQuery { entity: PROCESS_INSTANCES.name.to_owned(), search, values: 0 };
             let expected = "SELECT count(DISTINCT instance) FROM all_element WHERE element_id = ?";
             let (found, expected) = database
                 .read(|it| {
                     Ok((
-                        count(it, &PROCESS_INSTANCES, &search, None)?,
+                        run(it, &query)?.total,
                         it.query_row(expected, [id], |row| row.get::<_, u64>(0))?,
                     ))
                 })

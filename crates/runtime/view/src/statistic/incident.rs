@@ -65,4 +65,5 @@ const CAUSES: Entity = Entity::counted(
         text("elementId", "+i.element_id"),
         tenant(tenant_of!("i.definition")),
     ],
-);
+)
+.owned_by("i.instance");

@@ -70,7 +70,8 @@ pub const OPEN_JOBS: Statistic = Statistic {
 };
 
 const OPEN: Entity =
-    Entity::counted("job j", Access::of_process("j.definition"), &[text("jobType", "j.job_type")]);
+    Entity::counted("job j", Access::of_process("j.definition"), &[text("jobType", "j.job_type")])
+        .owned_by("j.instance");
 
 const _: () = assert!(JobState::ErrorThrown as u8 == 8, "the SQL has the number");
 
@@ -96,4 +97,5 @@ const FAILED: Entity = Entity::counted(
         text("errorCode", "coalesce(j.error_code, '')"),
         text("errorMessage", "coalesce(j.error_message, '')"),
     ],
-);
+)
+.owned_by("j.instance");

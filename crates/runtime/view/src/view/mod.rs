@@ -6,6 +6,7 @@ pub(crate) mod erasure;
 mod lifecycle;
 mod pacer;
 pub(crate) mod peers;
+mod query;
 mod retention;
 
 use std::collections::BTreeMap;
@@ -22,7 +23,7 @@ use tokio::time::Instant;
 use self::config::{DatabaseLocation, FreeBytes, ViewConfig};
 use self::pacer::Pacer;
 use self::peers::PeerViews;
-use crate::blocking::{self, SearchSlots};
+use crate::blocking::{self, ScanSlots, SearchSlots};
 use crate::error::ViewError;
 use crate::files::ballast::Ballast;
 use crate::files::snapshot::Snapshot;
@@ -54,6 +55,7 @@ struct Inner {
     config: ViewConfig,
     ballast: Option<Ballast>,
     searches: SearchSlots,
+    scans: ScanSlots,
     pacer: Pacer,
     /// See [`View::create`].
     template: Mutex<Weak<Mutex<Vec<u8>>>>,
@@ -111,6 +113,7 @@ impl View {
             config,
             ballast,
             searches,
+            scans: ScanSlots::new(),
             pacer,
             template,
             hooks,
@@ -253,6 +256,7 @@ impl View {
             ] {
                 metrics::gauge!(name, "partition" => number.to_string()).set(0.0);
             }
+            metrics::gauge!("skep_view_backfill_ratio", "partition" => number.to_string()).set(1.0);
         }
     }
 
@@ -362,7 +366,8 @@ impl View {
     }
 
     /// Runs a query as soon as the view has reached the requested position. `committed` is this node's commit position. The
-    /// first search after a start waits for it, because the positions that were acknowledged before are unknown.
+    /// first search after a start waits for it, because the positions that were acknowledged before are unknown. A scan goes
+    /// on until the future is dropped, for [`crate::limits::SCAN_TIME_MAX`] at most.
     pub async fn ask(
         &self,
         number: PartitionId,
@@ -408,15 +413,6 @@ impl View {
         if matches!(request.question, Some(ViewQuery::Documents(_))) {
             self.check_gaps_confirmed(&partition)?;
         }
-        let steps = self.0.hooks.steps.get().cloned();
-        if self.is_in_memory() {
-            return partition.execute(&request, steps);
-        }
-        let slot = self.0.searches.acquire().await?;
-        blocking::run(move || {
-            let _slot = slot;
-            partition.execute(&request, steps)
-        })
-        .await
+        self.query(partition, request).await
     }
 }

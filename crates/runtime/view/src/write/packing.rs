@@ -11,17 +11,24 @@ use crate::packed::index::Entries;
 use crate::packed::store::{Appender, Extent, unpack};
 use crate::packed::{ELEMENTS, JOBS, Table};
 use crate::schema::row::Row;
+use crate::zone::changes::{note_last_element, note_packed, note_unpacked};
 
 /// Rows for a plain table, in key order.
 type Plain<'a, R> = Vec<(&'a Key, &'a R)>;
 
 /// Makes the packed rows that a batch changes plain. Everything that reads a row before it is changed relies on that.
 pub(super) fn unpack_changed(transaction: &Transaction<'_>, batch: &Batch) -> rusqlite::Result<()> {
+    if !batch.process_instances.is_empty() {
+        let Extent { packed, plain } = Extent::of(transaction, &ELEMENTS)?;
+        note_last_element(packed.max(plain).cast_signed());
+    }
     if !batch.element_instances.is_empty() {
-        unpack(transaction, &ELEMENTS, batch.element_instances.range(0..).map(|(key, _)| *key))?;
+        let keys = batch.element_instances.range(0..).map(|(key, _)| *key);
+        unpack(transaction, &ELEMENTS, keys, |row| note_unpacked(&ELEMENTS, row))?;
     }
     if !batch.jobs.is_empty() {
-        unpack(transaction, &JOBS, batch.jobs.range(0..).map(|(key, _)| *key))?;
+        let keys = batch.jobs.range(0..).map(|(key, _)| *key);
+        unpack(transaction, &JOBS, keys, |row| note_unpacked(&JOBS, row))?;
     }
     Ok(())
 }
@@ -74,7 +81,9 @@ fn pack_table<'a, R: Row>(
     let mut blocks = Appender::new(transaction, table, entries);
     for (key, row) in rows.range(0..) {
         if extent.precedes(*key) && can_pack(row) {
-            blocks.push(key.cast_signed(), row.values().as_ref())?;
+            let (key, values) = (key.cast_signed(), row.values());
+            blocks.push(key, values.as_ref())?;
+            note_packed(table, 1, key, |column| values.as_ref()[column])?;
         } else {
             plain.push((key, row));
         }

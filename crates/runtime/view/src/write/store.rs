@@ -9,6 +9,7 @@ use super::{agents, audit_entries, packing, steps, task_snapshot, tenants};
 use crate::aggregate::{bodies, documents, job_assignments, rollups, states};
 use crate::batch::{Batch, Watermark};
 use crate::entity::state::{SubscriptionKind, SubscriptionState};
+use crate::limits::{ROWS_PER_DELETION, ROWS_SWEPT_MIN};
 use crate::retention::{deleted_definitions, deletion, purge, rules};
 use crate::schema::rollback;
 use crate::schema::row::{self, Row};
@@ -51,7 +52,10 @@ pub(crate) fn write(
     )?;
     let (first, last) = batch.times.unzip();
     place.execute((next_entry, position, is_seeding, last, first, batch.entry_after))?;
-    batch.deleted.iter().map(|it| deletion::sweep_one(transaction, *it)).sum()
+    if batch.deleted.is_empty() {
+        return Ok(0);
+    }
+    deletion::sweep(transaction, ROWS_SWEPT_MIN + batch.deleted.len() * ROWS_PER_DELETION)
 }
 
 fn write_rows(
@@ -95,9 +99,7 @@ fn write_rows(
     for evaluation in &batch.deleted_evaluations {
         deletion::delete_evaluation(transaction, *evaluation)?;
     }
-    for instance in &batch.deleted {
-        deletion::delete(transaction, *instance)?;
-    }
+    deletion::delete_all(transaction, batch.deleted.iter().copied())?;
     for definition in &batch.deleted_definitions {
         deleted_definitions::delete(transaction, *definition)?;
     }

@@ -7,6 +7,7 @@ mod log;
 mod purge;
 mod replicas;
 mod rollback;
+mod scale;
 mod schema;
 mod transfers;
 

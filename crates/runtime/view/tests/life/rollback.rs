@@ -69,11 +69,11 @@ async fn a_new_database_follows_a_level_that_is_learned_after_its_creation() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn rows_are_packed_only_from_level_4() {
+async fn rows_are_packed_only_from_level_4_and_have_zones_from_level_5() {
     // A broker with a new disk acts at the latest level until it learns the cluster's.
     let (log, folder, level) = (Log::new(), tempfile::tempdir().unwrap(), Arc::new(4.into()));
     let mut instances = Vec::new();
-    for (cluster_level, expected) in [(3, (5, 0)), (4, (6, 3))] {
+    for (cluster_level, expected) in [(3, (5, 0)), (4, (6, 3)), (5, (7, 6))] {
         let work = Work::begin(at_level(folder.path(), &level), &log).await;
         level.store(cluster_level, Ordering::Relaxed);
         let key = 100 * u64::from(cluster_level);

@@ -12,7 +12,7 @@ use skep_view::{DatabaseLocation, Restricted, StatisticQuery, database_name, sta
 use super::*;
 
 /// The newest schema.
-const NEWEST: u32 = 6;
+const NEWEST: u32 = 7;
 
 /// Packed, as text.
 fn packed(schema: u32) -> PathBuf {
@@ -20,7 +20,7 @@ fn packed(schema: u32) -> PathBuf {
 }
 
 /// What the database knows: one instance that has ended, and one that goes on.
-fn commit(log: &Log) -> u64 {
+pub(super) fn commit(log: &Log) -> u64 {
     log.commit(1, [begun(100, 0), begun(200, 0)].concat());
     log.commit(2, completed(100))
 }
@@ -73,6 +73,11 @@ async fn a_database_of_schema_5_is_opened_and_goes_on() {
 #[tokio::test(start_paused = true)]
 async fn a_database_of_schema_6_is_opened_and_goes_on() {
     is_opened_and_goes_on(6).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_database_of_schema_7_is_opened_and_goes_on() {
+    is_opened_and_goes_on(7).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -20,10 +20,10 @@ use crate::entity::{
 use crate::schema::row::Id;
 
 /// Its position is its index plus one.
-pub(super) type Event = Box<dyn Fn(&mut Batch)>;
+pub(crate) type Event = Box<dyn Fn(&mut Batch)>;
 
 /// Events are a minute apart, so that the counts of two gaps do not overlap.
-pub(super) fn time(position: usize) -> i64 {
+pub(crate) fn time(position: usize) -> i64 {
     1_800_000_000_000 + 60_000 * position as i64
 }
 
@@ -35,8 +35,8 @@ struct Running {
     definition: Key,
 }
 
-pub(super) struct Events {
-    pub(super) all: Vec<Event>,
+pub(crate) struct Events {
+    pub(crate) all: Vec<Event>,
     random: SmallRng,
     key: Key,
     definition: Key,
@@ -47,7 +47,7 @@ pub(super) struct Events {
 }
 
 impl Events {
-    pub(super) fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         let (all, running, ended, evaluations) = Default::default();
         let random = SmallRng::seed_from_u64(seed);
         let mut events = Self {
@@ -78,7 +78,7 @@ impl Events {
         self.key
     }
 
-    pub(super) fn add(&mut self, count: usize) {
+    pub(crate) fn add(&mut self, count: usize) {
         for _ in 0..count {
             match self.random.random_range(0..20) {
                 0 => self.deploy(),
@@ -100,7 +100,7 @@ impl Events {
     }
 
     /// Ends all instances and the batch operation, and returns the position.
-    pub(super) fn settle(&mut self) -> usize {
+    pub(crate) fn settle(&mut self) -> usize {
         while !self.running.is_empty() {
             self.end(0);
         }
@@ -110,7 +110,7 @@ impl Events {
         self.all.len()
     }
 
-    pub(super) fn purge(&mut self) {
+    pub(crate) fn purge(&mut self) {
         (self.running, self.operation) = Default::default();
         self.push(|batch, now| {
             let retention = std::mem::take(&mut batch.retention);
@@ -120,7 +120,7 @@ impl Events {
     }
 
     /// Definitions have the keys of another partition.
-    pub(super) fn deploy(&mut self) {
+    pub(crate) fn deploy(&mut self) {
         self.definition += 10;
         let (key, subscription) = (self.definition, self.keys());
         self.push(move |batch, now| {
@@ -350,7 +350,7 @@ impl Events {
         });
     }
 
-    pub(super) fn delete(&mut self) {
+    pub(crate) fn delete(&mut self) {
         let mut take = |keys: &mut Vec<Key>| {
             (!keys.is_empty()).then(|| keys.remove(self.random.random_range(0..keys.len())))
         };

@@ -1,6 +1,6 @@
 //! A database that has caught up or merged equals one that has read the whole log.
 
-mod events;
+pub(crate) mod events;
 
 use rand::rngs::SmallRng;
 use rand::{Rng, SeedableRng};
@@ -65,6 +65,9 @@ fn dump(database: &Database) -> Vec<String> {
 
 #[track_caller]
 fn assert_equal(found: &Database, expected: &Database, seed: u64) {
+    if seed.is_multiple_of(4) {
+        crate::zone::tests::assert_consistent(found, seed);
+    }
     let (found, expected) = (dump(found), dump(expected));
     let only = |rows: &[String], other: &[String]| -> Vec<String> {
         rows.iter().filter(|it| other.binary_search(it).is_err()).cloned().collect()
@@ -367,7 +370,11 @@ fn is_undercounted(database: &Database, to_ms: i64) -> bool {
         ..Condition::default()
     };
     let search = Search { conditions: vec![to], ..Search::default() };
-    let request = StatisticQuery { statistic: JOBS_TOGETHER.name.to_owned(), search, step_ms: 0 };
+    let request = StatisticQuery {
+        statistic: JOBS_TOGETHER.name.to_owned(),
+        search,
+        ..StatisticQuery::default()
+    };
     database.read(|it| count::run(it, &request, None)).unwrap().is_incomplete
 }
 

@@ -9,6 +9,7 @@ use crate::aggregate::delta::Fact;
 use crate::packed::index::{keys_of, read_list};
 use crate::packed::store::remove_keys;
 use crate::packed::{ELEMENTS, JOBS};
+use crate::zone::changes::note_unpacked;
 
 const LISTS: &str =
     "SELECT p.* FROM doomed d CROSS JOIN packed_by_instance p ON p.instance = d.instance
@@ -40,7 +41,7 @@ pub(super) fn sweep(
     let Some((instance, distance)) = last else { return Ok(0) };
     let has_inner = variables::has_inner(transaction, (instances.0, instance))?;
     remove_elements(transaction, &keys_of(&ELEMENTS, &entries), has_inner)?;
-    remove_keys(transaction, &JOBS, &keys_of(&JOBS, &entries), |_| Ok(()))?;
+    remove_keys(transaction, &JOBS, &keys_of(&JOBS, &entries), |row| note_unpacked(&JOBS, row))?;
     transaction.prepare_cached(DELETE_LISTS)?.execute((instances.0, instance, distance))?;
     Ok(entries.len())
 }
@@ -56,6 +57,7 @@ fn remove_elements(
     let mut spans = transaction.prepare_cached("DELETE FROM variable_span WHERE owner = ?")?;
     let mut deleted = Deleted::default();
     remove_keys(transaction, &ELEMENTS, keys, |row| {
+        note_unpacked(&ELEMENTS, row)?;
         let fact = Fact::of_packed(row)?;
         if row.key() >= counted_from {
             deleted.add_to_states(fact);

@@ -155,13 +155,6 @@ fn one_activation_counts_in_the_tenant_of_each_job() {
 }
 
 #[test]
-fn a_restricted_selection_of_keys_has_more_time_than_a_search() {
-    let (jobs, all) = (page(&entity::JOBS, &[], None), Rights::unrestricted());
-    let limit = |query| asked(query, Some(&all)).question.unwrap().time_limit();
-    assert!(limit(ViewQuery::Keys(jobs.clone())) > limit(ViewQuery::Search(jobs)));
-}
-
-#[test]
 fn a_query_that_cannot_be_restricted_is_rejected() {
     let (partition, all) = (partition(""), Rights::unrestricted());
     let run = |question| partition.execute(&asked(question, Some(&all)), None);
@@ -199,7 +192,8 @@ fn history(instances: usize) -> Partition {
             SELECT key + 1, key, definition, 'pay', has_ended, nullif(has_ended, 0) FROM n;
         INSERT INTO user_task (key, instance, definition, state, ended)
             SELECT key + 2, key, definition, 1 + 4 * has_ended, nullif(has_ended, 0) FROM n;
-        INSERT INTO variable_row SELECT key + 3, 3, NULL, 'amount', n FROM n;"
+        INSERT INTO variable_row SELECT key + 3, 3, NULL, 'amount', n FROM n;
+        INSERT INTO variable_name SELECT key, 'amount' FROM process_definition;"
     ))
 }
 

@@ -30,7 +30,9 @@ impl Query<'_> {
         }
         Ok(Some(match entity.access {
             Access::Definition(permission, key) => self.permitted(permission, key),
-            Access::ProcessInstance if self.finds_all && !has_better_index(entity, search) => {
+            Access::ProcessInstance
+                if self.finds_all && !self.probes && !has_better_index(entity, search) =>
+            {
                 let keys = serde_json::Value::from(caller.definitions(READ_INSTANCE).to_vec());
                 let keys = self.parameter(keys.to_string().into());
                 format!("p.definition IN (SELECT value FROM json_each({keys}))")
@@ -54,6 +56,27 @@ impl Query<'_> {
             Access::BatchOperation => self.batch_operation(caller),
             Access::AuditLog => self.audit_entry(caller),
         }))
+    }
+
+    /// The conditions that the caller may read all rows of the definition `key`, and that it may read some.
+    pub(crate) fn readable_definition(
+        &mut self,
+        entity: &Entity,
+        search: &Search,
+        key: &str,
+    ) -> [String; 2] {
+        let Some(caller) = self.caller else { return ["1", "1"].map(str::to_owned) };
+        let permitted = self.permitted(entity.access.permission(), key);
+        match entity.access {
+            Access::Definition(..) | Access::ProcessInstance => [permitted.clone(), permitted],
+            Access::UserTask => {
+                let has_properties =
+                    *caller.request.rights.ids(permission!(UserTask: Read)) != Ids::None;
+                let all = if tests_instance_variables(entity, search) { "0" } else { &permitted };
+                [all, if has_properties { "1" } else { &permitted }].map(str::to_owned)
+            }
+            _ => ["0", "1"].map(str::to_owned),
+        }
     }
 
     /// The SQL of a column in a result.

@@ -3,7 +3,7 @@
 //! The most selective conditions may use indexes. A unary plus keeps SQLite from using one for the others.
 
 mod access;
-mod variable;
+pub(super) mod variable;
 
 use std::collections::BTreeMap;
 
@@ -25,6 +25,8 @@ pub(crate) struct Query<'a> {
     caller: Option<&'a Caller<'a>>,
     /// The query collects its matches, and does not read rows in the order of a page.
     pub(crate) finds_all: bool,
+    /// The query runs once for each range of keys, so it tests each row and collects nothing beforehand.
+    pub(crate) probes: bool,
     pub(crate) sql: String,
     pub(crate) parameters: Vec<Parameter>,
 }
@@ -34,7 +36,8 @@ type RelatedTests = BTreeMap<&'static Related, Vec<String>>;
 
 impl<'a> Query<'a> {
     pub(crate) fn new(connection: &'a Connection, caller: Option<&'a Caller<'a>>) -> Self {
-        Self { connection, caller, finds_all: true, sql: String::new(), parameters: Vec::new() }
+        let (sql, parameters) = Default::default();
+        Self { connection, caller, finds_all: true, probes: false, sql, parameters }
     }
 
     /// Adds a parameter, and returns its placeholder.
@@ -45,7 +48,7 @@ impl<'a> Query<'a> {
 
     /// Appends the filter of a search, restricted to the rows that the caller may read.
     pub(crate) fn conditions(&mut self, entity: &Entity, search: &Search) -> Result<(), ViewError> {
-        let mut best = selectivity(entity, search);
+        let mut best = if self.probes { Selectivity::Lookup } else { selectivity(entity, search) };
         let indexed =
             open_index(entity, &search.conditions).filter(|_| best != Selectivity::Lookup);
         let indexed = indexed.map(|(sql, condition)| {
@@ -65,6 +68,11 @@ impl<'a> Query<'a> {
             terms.push(joined(&alternatives, "OR"));
         }
         terms.extend(self.readable(entity, search)?);
+        if let Some(owner) = entity.owner
+            && has_hidden_rows(self.connection)?
+        {
+            terms.push(format!("NOT EXISTS (SELECT 1 FROM doomed WHERE instance = {owner})"));
+        }
         self.sql.push_str(&joined(&terms, "AND"));
         Ok(())
     }
@@ -130,13 +138,9 @@ impl<'a> Query<'a> {
         column: &Column,
         condition: &Condition,
     ) -> Result<bool, ViewError> {
-        let Some(rows) = table.estimate else { return Ok(true) };
-        if selectivity_of(column, condition) != Selectivity::Element {
-            return Ok(false);
-        }
-        let mut query = Self::new(self.connection, None);
-        let rows = rows.replace('$', &query.test(column.sql, column.kind, Test::In, condition));
-        Ok(!query.has_more_than(&rows, ELEMENTS_COLLECTED_MAX)?)
+        let has_few =
+            || has_few_elements(self.connection, column, condition, ELEMENTS_COLLECTED_MAX);
+        Ok(table.estimate.is_none() || has_few()?)
     }
 
     /// Whether a query with these parameters has more than `count` rows.
@@ -146,7 +150,7 @@ impl<'a> Query<'a> {
     }
 
     /// A condition on a field of the entity itself.
-    fn term(
+    pub(super) fn term(
         &mut self,
         column: &Column,
         condition: &Condition,
@@ -250,6 +254,27 @@ impl<'a> Query<'a> {
     }
 }
 
+/// Whether a condition names elements in another table, of which that has at most `max` instances.
+pub(super) fn has_few_elements(
+    connection: &Connection,
+    column: &Column,
+    condition: &Condition,
+    max: usize,
+) -> rusqlite::Result<bool> {
+    let is_element = selectivity_of(column, condition) == Selectivity::Element;
+    let Some(rows) = column.related.and_then(|it| it.estimate).filter(|_| is_element) else {
+        return Ok(false);
+    };
+    let mut query = Query::new(connection, None);
+    let rows = rows.replace('$', &query.test(column.sql, column.kind, Test::In, condition));
+    Ok(!query.has_more_than(&rows, max)?)
+}
+
+/// Whether deleted instances have rows that the sweep has not removed yet. Searches leave them out.
+pub(super) fn has_hidden_rows(connection: &Connection) -> rusqlite::Result<bool> {
+    connection.prepare_cached("SELECT 1 FROM doomed")?.exists([])
+}
+
 /// The selectivity of a whole filter.
 pub(crate) fn selectivity(entity: &Entity, search: &Search) -> Selectivity {
     let alternatives = search.any.iter().map(|it| best_of(entity, &it.conditions));
@@ -262,7 +287,8 @@ fn best_of(entity: &Entity, conditions: &[Condition]) -> Selectivity {
     each.min().unwrap_or(Selectivity::Any)
 }
 
-fn selectivity_of(column: &Column, condition: &Condition) -> Selectivity {
+/// The selectivity of one condition.
+pub(super) fn selectivity_of(column: &Column, condition: &Condition) -> Selectivity {
     match (condition.test(), column.kind) {
         (Test::Missing, _) if column.is_end => Selectivity::Subset,
         (Test::In, _) if implied(column, condition).is_some() => Selectivity::Subset,
@@ -287,7 +313,7 @@ fn open_index<'a>(
 }
 
 /// Whether a condition compares a key with -1, which responses show for a missing one.
-fn names_missing_key(column: &Column, condition: &Condition) -> bool {
+pub(super) fn names_missing_key(column: &Column, condition: &Condition) -> bool {
     let may_be_missing = column.shown == Shown::Always && column.sql.starts_with("nullif(");
     let is_it = |operand: &Value| match &operand.kind {
         Some(Kind::Number(key)) => *key == -1,
@@ -325,7 +351,7 @@ fn joined(terms: &[String], operator: &str) -> String {
 }
 
 /// A value of a request in its stored form.
-fn parameter(kind: FieldKind, value: &Value) -> Parameter {
+pub(super) fn parameter(kind: FieldKind, value: &Value) -> Parameter {
     match (kind, &value.kind) {
         (FieldKind::Choice(names), Some(Kind::Text(name))) => {
             let number = names.iter().position(|known| known == name);

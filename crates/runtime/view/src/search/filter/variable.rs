@@ -1,8 +1,10 @@
 //! Translates conditions on variables into SQL.
 
-use skep_search::{Cell, Condition, FieldKind, Test};
+use std::collections::BTreeSet;
 
 use prost::Message;
+use rusqlite::Connection;
+use skep_search::{Cell, Condition, FieldKind, Test};
 
 use super::Query;
 use crate::entity::column::Column;
@@ -10,6 +12,64 @@ use crate::entity::{Entity, VARIABLES};
 use crate::error::ViewError;
 use crate::limits::VARIABLES_FEW;
 use crate::term::{is_scan_faster, term, variables_with};
+
+/// The names of a deleted definition go before its instances, and a migrated instance has names under its other definitions.
+const DEFINITIONS_WITH: &str = "WITH named (definition) AS (
+        SELECT definition FROM variable_name WHERE name IN (SELECT value FROM json_each(?))
+        UNION SELECT key FROM deleted_definition WHERE has_instances OR key IN migrated_definition)
+    SELECT definition FROM named UNION SELECT definition FROM migrated_definition
+    WHERE EXISTS (SELECT 1 FROM named WHERE definition IN migrated_definition)";
+
+/// The process definitions whose instances may have a variable with one of some names; `None` while that is unknown.
+pub(crate) fn definitions_with<'a>(
+    connection: &Connection,
+    names: impl Iterator<Item = &'a str>,
+) -> rusqlite::Result<Option<BTreeSet<i64>>> {
+    // That backfill finds the migrations.
+    if connection.prepare_cached("SELECT 1 FROM place WHERE counted_from > 0")?.exists([])? {
+        return Ok(None);
+    }
+    let names = names.collect::<serde_json::Value>().to_string();
+    let mut select = connection.prepare_cached(DEFINITIONS_WITH)?;
+    select.query_map([names], |row| row.get(0))?.collect::<Result<_, _>>().map(Some)
+}
+
+/// Whether the index of values serves a condition on a variable, and has at most `max` candidates for it.
+pub(crate) fn has_few_matches(
+    connection: &Connection,
+    name: &str,
+    condition: &Condition,
+    max: usize,
+) -> Result<bool, ViewError> {
+    let mut query = Query::new(connection, None);
+    if condition.value_test() != Test::In || query.is_path(condition)? {
+        return Ok(false);
+    }
+    let Some(found) = query.with_terms(name, condition)? else { return Ok(false) };
+    Ok(!query.has_more_than(&found, max)?)
+}
+
+/// For a search of variables with one name and some values: that name, and the condition on the values.
+pub(crate) fn name_and_value<'c>(
+    entity: &Entity,
+    conditions: &'c [Condition],
+) -> Option<(&'c str, &'c Condition)> {
+    let (name, value) =
+        equality(entity, conditions, "name").zip(equality(entity, conditions, "value"))?;
+    let [name] = name.operands.as_slice() else { return None };
+    let Cell::Text(name) = name.cell() else { return None };
+    (entity.name == VARIABLES.name).then_some((name, value))
+}
+
+/// The first condition that lists values for a field.
+pub(crate) fn equality<'c>(
+    entity: &Entity,
+    conditions: &'c [Condition],
+    field: &str,
+) -> Option<&'c Condition> {
+    let is_named = |it: &Condition| entity.column(it.field).is_some_and(|it| it.name == field);
+    conditions.iter().find(|it| it.test() == Test::In && is_named(it))
+}
 
 impl Query<'_> {
     /// A condition on a variable of the process instance or scope that a column names.
@@ -21,16 +81,12 @@ impl Query<'_> {
     ) -> Result<String, ViewError> {
         let (owner, is_local) = (column.sql, column.name == "localVariables");
         let test = condition.value_test();
-        let names: Vec<&str> = condition.variable_names().collect();
-        let is_path = match names.get(1) {
-            Some(root) => self.is_variable_name(root)?,
-            None => false,
-        };
+        let is_path = self.is_path(condition)?;
         let is_json = condition.test() == Test::Json && (is_path || test.positive() != Test::In);
-        let names: Vec<String> = names
-            .iter()
+        let names: Vec<String> = condition
+            .variable_names()
             .take(1 + usize::from(is_path))
-            .map(|it| self.parameter((*it).to_owned().into()))
+            .map(|it| self.parameter(it.to_owned().into()))
             .collect();
         let value = if is_json {
             format!(
@@ -103,19 +159,8 @@ impl Query<'_> {
         entity: &Entity,
         conditions: &[Condition],
     ) -> Result<Option<String>, ViewError> {
-        let equal = |name| {
-            let is_named =
-                |it: &Condition| entity.column(it.field).is_some_and(|it| it.name == name);
-            conditions.iter().find(|it| it.test() == Test::In && is_named(it))
-        };
-        if entity.name == VARIABLES.name
-            && let Some((name, value)) = equal("name").zip(equal("value"))
-            && let [name] = name.operands.as_slice()
-            && let Cell::Text(name) = name.cell()
-        {
-            return Ok(self.with_terms(name, value)?.map(|found| format!("v.key IN ({found})")));
-        }
-        Ok(None)
+        let Some((name, value)) = name_and_value(entity, conditions) else { return Ok(None) };
+        Ok(self.with_terms(name, value)?.map(|found| format!("v.key IN ({found})")))
     }
 
     /// A query for the variables that may have a name and one of the operands; `None` if one is too long to be indexed.
@@ -134,9 +179,10 @@ impl Query<'_> {
         Ok(Some(variables_with(&sums, reads_all_pages)))
     }
 
-    /// Whether any variable ever had this name. If not, a name that begins with it and a dot is no path, and has an index.
-    fn is_variable_name(&self, name: &str) -> Result<bool, ViewError> {
+    /// Whether a variable has the part of a name before its first dot. If not, the name is no path, and has an index.
+    fn is_path(&self, condition: &Condition) -> Result<bool, ViewError> {
+        let Some(root) = condition.variable_names().nth(1) else { return Ok(false) };
         let known = "SELECT 1 FROM variable_name WHERE name = ?";
-        Ok(self.connection.prepare_cached(known)?.exists([name])?)
+        Ok(self.connection.prepare_cached(known)?.exists([root])?)
     }
 }

@@ -38,7 +38,7 @@ pub(super) fn routes() -> Vec<Route> {
             "List connectors, and whether they are served",
             Op::GetProcessDefinition, connectors).returns::<Items<Connector>>().note("A Skep extension."),
         scoped("POST /v2/process-definitions/{processDefinitionKey}/statistics/element-instances",
-            "Count element instances by state", Op::ReadStatistics, statistics::elements_of_definition)
+            "Count the process instances at each element", Op::ReadStatistics, statistics::elements_of_definition)
             .filters(Searchable::Report(&reports::ELEMENTS, &[])).returns::<Items<ElementCount>>(),
         scoped("GET /v2/process-definitions/{processDefinitionKey}/statistics/analytics",
             "Get counts over time, duration percentiles and element metrics", Op::ReadStatistics, analytics::of_definition)

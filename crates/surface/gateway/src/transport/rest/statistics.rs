@@ -48,7 +48,7 @@ pub(super) async fn elements_of_definition(
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Json> {
-    let request = Aggregation::read(&reports::ELEMENTS, &request)?;
+    let request = Aggregation::read(&reports::ELEMENTS, &request)?.counting_instances();
     scope.aggregate(&request.with_key("processDefinitionKey", key)).await.map(elements)
 }
 

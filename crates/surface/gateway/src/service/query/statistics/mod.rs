@@ -117,13 +117,14 @@ pub(crate) struct Aggregation {
     report: &'static Report,
     query: Query,
     step_ms: i64,
+    counts_instances: bool,
 }
 
 impl Aggregation {
     /// Parses a request body.
     pub(crate) fn read(report: &'static Report, body: &Value) -> Result<Self> {
         let query = Query::read(body, &report.fields(), report.keys())?;
-        let aggregation = Self { report, query, step_ms: 0 };
+        let aggregation = Self { report, query, step_ms: 0, counts_instances: false };
         let lacks = |name: &&&str| aggregation.single_value(name).is_none();
         let missing: Vec<&str> = report.required.iter().filter(lacks).copied().collect();
         if !missing.is_empty() {
@@ -139,6 +140,11 @@ impl Aggregation {
     pub(crate) fn with_key(mut self, name: &str, key: i64) -> Self {
         self.query.conditions.extend(key_condition(self.report.statistic.over, name, key));
         self
+    }
+
+    /// Makes element statistics count process instances instead of tokens.
+    pub(crate) fn counting_instances(self) -> Self {
+        Self { counts_instances: true, ..self }
     }
 
     /// Sets the bucket width of a time series.
@@ -177,6 +183,7 @@ impl Scope {
             statistic: statistic.name.to_owned(),
             search: request.query.filter(),
             step_ms: request.step_ms,
+            counts_instances: request.counts_instances,
         });
         let parts =
             gather(partitions, |partition| self.read_view(partition, query.clone())).await?;
