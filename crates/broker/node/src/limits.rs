@@ -31,6 +31,15 @@ pub(crate) const ZONE_BOOTSTRAP_POLL: std::time::Duration = std::time::Duration:
 /// time in which new features are still rejected after the last upgrade.
 pub const FEATURE_LEVEL_POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(250);
 
+/// Time after which a broker tells another node that its search still runs: well within that node's timeout.
+pub(crate) const SCAN_POLL_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
+
+/// Time in which that node has to ask again, or the scan ends: longer than a slow round trip.
+pub(crate) const SCAN_LEASE: std::time::Duration = std::time::Duration::from_secs(3);
+
+/// Time limit of a search for a node of release 0.1.4, which asks only once: below its request timeout of 15 s.
+pub(crate) const SCAN_UNPOLLED_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(12);
+
 /// Longest wait for a view to reach the position that a search needs. Beyond it another replica is queried.
 pub(crate) const VIEW_WAIT_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
 

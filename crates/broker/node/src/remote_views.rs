@@ -54,6 +54,15 @@ impl PeerViews for RemoteViews {
     }
 }
 
+/// Appended to an encoded `ViewRequest`. Earlier releases ignore it, and have no scans.
+#[derive(Message)]
+pub(crate) struct Poll {
+    /// The number under which the query runs; 0 at first.
+    #[prost(uint64, optional, tag = "100")]
+    pub(crate) number: Option<u64>,
+}
+
+/// Queries the view of another broker. For a scan, the timeout begins again each time that the broker confirms it.
 pub(crate) async fn search_at(
     cluster: &Cluster,
     node: u32,
@@ -61,8 +70,24 @@ pub(crate) async fn search_at(
     view_request: &ViewRequest,
     deadline: Instant,
 ) -> Result<ViewResponse, BrokerError> {
-    let left = deadline.saturating_duration_since(Instant::now());
-    let request = NodeRequest::Search { partition, question: view_request.encode_to_vec() };
+    let (mut number, left) = (Some(0), deadline.saturating_duration_since(Instant::now()));
+    loop {
+        let question = [view_request.encode_to_vec(), Poll { number }.encode_to_vec()].concat();
+        let response =
+            send(cluster, node, NodeRequest::Search { partition, question }, left).await?;
+        number = response.running;
+        if number.is_none() {
+            return Ok(response);
+        }
+    }
+}
+
+async fn send(
+    cluster: &Cluster,
+    node: u32,
+    request: NodeRequest,
+    left: Duration,
+) -> Result<ViewResponse, BrokerError> {
     let document = encode(&request).map_err(|error| BrokerError::internal(error.to_string()))?;
     let answer = cluster.manage(node, document, left).await;
     let bytes = answer.map_err(|error| BrokerError::unavailable(error.to_string()))?;

@@ -22,6 +22,7 @@ mod recovery;
 mod report;
 mod resync;
 mod retention;
+mod scans;
 mod search;
 mod start;
 mod state_check;
@@ -90,6 +91,7 @@ struct NodeState {
     local: Arc<LocalIncarnation>,
     /// The searchable view.
     view: Option<View>,
+    scans: scans::RemoteScans,
     replicas: BlockingMutex<Option<Replicas>>,
     /// The threads to join at shutdown. That of a replica has its partition id.
     threads: Mutex<Vec<(Option<PartitionId>, Dedicated)>>,

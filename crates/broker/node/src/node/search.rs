@@ -3,22 +3,26 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::FutureExt;
+use futures::future::{BoxFuture, ready};
 use prost::Message;
 use skep_broker_api::{BrokerError, RpcError, VIEW_OFF_REASON};
 use skep_cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
 use skep_cluster::{Cluster, ReplicaHistory};
 use skep_protocol::{FeatureLevel, PartitionId};
+use skep_view::limits::SCAN_TIME_MAX;
 use skep_view::{Problem, ProblemKind, ViewQuery, ViewRequest, ViewResponse};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::limits::{COMMIT_POSITION_TIMEOUT, READ_INDEX_WAIT, VIEW_WAIT_TIMEOUT};
 use crate::node::{NodeState, RunningNode};
-use crate::remote_views::{remote_replicas, search_at};
+use crate::remote_views::{Poll, remote_replicas, search_at};
 use crate::rpc::{NodeRequest, decode, encode};
 
 impl RunningNode {
     /// Queries the view of a partition. The result of a search reflects every command that was acknowledged before.
-    /// Without a confirmed leader it reflects only the position that the request names, and is marked as stale.
+    /// Without a confirmed leader it reflects only the position that the request names, and is marked as stale. `timeout`
+    /// limits the wait for a replica. A scan that is under way goes on until the future is dropped.
     ///
     /// # Errors
     /// See [`BrokerError`]; unavailable when no replica of the partition can be reached.
@@ -39,11 +43,12 @@ impl RunningNode {
             is_stale = position.is_none();
         }
         let give_up = deadline.min(started + LEADER_WAIT_MAX);
+        let may_scan = view_request.question.as_ref().is_some_and(ViewQuery::may_scan);
+        let end = if may_scan { deadline + SCAN_TIME_MAX } else { deadline };
         loop {
-            let asking =
-                timeout_at(deadline, self.0.search_once(partition, &view_request, deadline));
+            let asking = timeout_at(end, self.0.search_once(partition, &view_request, deadline));
             let answer = asking.await.unwrap_or_else(|_| {
-                let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
+                let timeout_ms = u64::try_from((end - started).as_millis()).unwrap_or(u64::MAX);
                 Err(BrokerError::Timeout { timeout_ms })
             });
             let is_overloaded = answer.as_ref().is_ok_and(|it| it.is_overloaded);
@@ -115,7 +120,7 @@ impl NodeState {
             } else {
                 search_at(cluster, node, partition, view_request, deadline).await
             };
-            if !should_retry(&last) {
+            if !should_retry(&last) || Instant::now() >= deadline {
                 break;
             }
         }
@@ -132,35 +137,32 @@ impl NodeState {
     }
 
     /// Queries this node's view.
-    async fn search_here(
+    fn search_here(
         &self,
         partition: PartitionId,
         mut view_request: ViewRequest,
-    ) -> ViewResponse {
+    ) -> BoxFuture<'static, ViewResponse> {
+        let fail = |kind: ProblemKind, reason| {
+            let problem = Some(Problem { kind: kind.into(), reason });
+            ready(ViewResponse { problem, ..ViewResponse::default() }).boxed()
+        };
         if view_request.question.as_ref().is_some_and(ViewQuery::is_search) {
             if self.awaits_recovery(partition) {
                 // Its empty view would wrongly report no results.
                 let reason = format!(
                     "partition {partition} has no leader, and this replica does not have its data; see /health"
                 );
-                let problem = Problem { kind: ProblemKind::Unavailable.into(), reason };
-                return ViewResponse { problem: Some(problem), ..ViewResponse::default() };
+                return fail(ProblemKind::Unavailable, reason);
             }
             let committed = self.committed_here(partition).unwrap_or_default();
             view_request.position = view_request.position.max(committed);
         }
-        match &self.view {
-            Some(view) => {
-                let status = self.registry.get(partition).map(|member| member.status.read());
-                let committed = status.map_or(0, |status| status.last_position);
-                view.ask(partition, view_request, committed, VIEW_WAIT_TIMEOUT).await
-            }
-            None => {
-                let reason = VIEW_OFF_REASON.to_owned();
-                let problem = Problem { kind: ProblemKind::Off.into(), reason };
-                ViewResponse { problem: Some(problem), ..ViewResponse::default() }
-            }
-        }
+        let Some(view) = self.view.clone() else {
+            return fail(ProblemKind::Off, VIEW_OFF_REASON.to_owned());
+        };
+        let status = self.registry.get(partition).map(|member| member.status.read());
+        let committed = status.map_or(0, |status| status.last_position);
+        async move { view.ask(partition, view_request, committed, VIEW_WAIT_TIMEOUT).await }.boxed()
     }
 
     /// Whether a broker's view of a partition has reached a position, and what it lacks.
@@ -201,7 +203,14 @@ impl NodeState {
     ) -> Result<Bytes, RpcError> {
         let view_request =
             ViewRequest::decode(question).map_err(|error| RpcError::refused(error.to_string()))?;
-        Ok(self.search_here(partition, view_request).await.encode_to_vec().into())
+        let poll = Poll::decode(question).map_err(|error| RpcError::refused(error.to_string()))?;
+        let start = |view_request| self.search_here(partition, view_request);
+        let response = if view_request.question.as_ref().is_some_and(ViewQuery::may_scan) {
+            self.scans.poll((partition, view_request), poll.number, start).await
+        } else {
+            start(view_request).await
+        };
+        Ok(response.encode_to_vec().into())
     }
 }
 

@@ -88,6 +88,7 @@ fn idle(
         protection,
         local,
         view: None,
+        scans: crate::node::scans::RemoteScans::default(),
         replicas: BlockingMutex::default(),
         threads: Mutex::default(),
         awaited: AtomicU64::new(1),
