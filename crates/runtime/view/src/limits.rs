@@ -298,6 +298,9 @@ pub(crate) const TERMS_COMPACTED_MIN: usize = 200_000;
 /// Terms that are checked for each deleted row, so that a pass over all terms takes as long as deleting half of the history.
 pub(crate) const TERMS_CHECKED_PER_REMOVED: usize = 2;
 
+/// Variables that one pass looks up for that: about 100 ms, because each may decode a block.
+pub(crate) const TERM_LOOKUPS_MAX: usize = 10_000;
+
 /// Terms of a page that are sampled to estimate whether cleaning it is worth looking up all, about 800.
 pub(crate) const TERM_SAMPLES: usize = 8;
 

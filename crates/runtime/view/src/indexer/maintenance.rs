@@ -180,7 +180,8 @@ impl Maintenance {
             Ok((is_more, expired.rows + swept))
         })?;
         self.has_removed = removed > 0;
-        database.transact(|it| self.cleaner.run(it, removed + database.take_swept()))?;
+        let is_cleaning =
+            database.transact(|it| self.cleaner.run(it, removed + database.take_swept()))?;
         let is_removing = is_deleting || is_expiring;
         let is_freeing = self.free_space(is_removing)?;
         let is_erasing = self.erasure.step(database, is_removing)?;
@@ -195,7 +196,8 @@ impl Maintenance {
         if !is_counting {
             self.add_index()?;
         }
-        Ok(is_counting || is_removing || is_freeing || is_compacting || is_erasing || is_scanning)
+        let is_tidying = is_cleaning || is_compacting;
+        Ok(is_counting || is_removing || is_freeing || is_tidying || is_erasing || is_scanning)
     }
 
     /// Adds one missing index, when the disk has room for it, its WAL and its sorting.

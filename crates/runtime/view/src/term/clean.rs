@@ -6,7 +6,7 @@ use rusqlite::{OptionalExtension, Transaction};
 use skep_protocol::Key;
 
 use super::{Term, delete_if_empty, page};
-use crate::limits::{TERM_SAMPLES, TERMS_CHECKED_PER_REMOVED};
+use crate::limits::{TERM_LOOKUPS_MAX, TERM_SAMPLES, TERMS_CHECKED_PER_REMOVED};
 
 /// Cycles through all pages, in proportion to the rate of deletions.
 #[derive(Default)]
@@ -18,27 +18,33 @@ pub(crate) struct Cleaner {
 }
 
 impl Cleaner {
-    /// Checks as many pages as are due after the deletion of `removed` more rows.
+    /// Checks as many pages as are due after the deletion of `removed` more rows. True if it has left some for the
+    /// next call, because writes wait for this one.
     pub(crate) fn run(
         &mut self,
         transaction: &Transaction<'_>,
         removed: usize,
-    ) -> rusqlite::Result<()> {
+    ) -> rusqlite::Result<bool> {
         self.budget += i64::try_from(removed * TERMS_CHECKED_PER_REMOVED).unwrap_or_default();
         let mut next = transaction
             .prepare_cached("SELECT id, terms FROM term_page WHERE id > ? ORDER BY id LIMIT 1")?;
-        while self.budget > 0 {
+        let mut lookups = 0;
+        while self.budget > 0 && lookups < TERM_LOOKUPS_MAX {
             let Some((id, terms)) = next.query_row([self.after], page::decode).optional()? else {
                 *self = Self::default();
                 break;
             };
             self.after = id;
             self.budget -= i64::try_from(terms.len().max(1)).unwrap_or_default();
+            lookups += TERM_SAMPLES;
             if is_half_stale(transaction, &terms)? {
-                rewrite(transaction, id, &live(transaction, terms)?)?;
+                let (count, kept) = (terms.len(), live(transaction, terms)?);
+                // At most two for each gap.
+                lookups += 2 * kept.len().min(count - kept.len());
+                rewrite(transaction, id, &kept)?;
             }
         }
-        Ok(())
+        Ok(self.budget > 0)
     }
 }
 
