@@ -5,7 +5,8 @@ use skep_search::{Condition, FieldKind, Search, Value};
 use super::Context;
 use super::filter::variable::{definitions_with, equality, has_few_matches, name_and_value};
 use super::filter::{has_few_elements, selectivity, selectivity_of};
-use super::zoned::{Zones, knowledge::Knowledge};
+use super::zoned::Zones;
+use super::zoned::knowledge::{Knowledge, active_element};
 use crate::entity::VARIABLES;
 use crate::entity::column::Selectivity;
 use crate::error::ViewError;
@@ -76,7 +77,9 @@ fn has_better_index(context: Context<'_>, source: &Source) -> Result<bool, ViewE
     }
     let mut conditions =
         search.conditions.iter().chain(search.any.iter().flat_map(|it| &it.conditions));
-    let is_unknown = |it: &Condition| Knowledge::of(source, it) == Knowledge::None;
+    let active = active_element(source, search);
+    let is_unknown =
+        |it: &Condition| Knowledge::of(source, it) == Knowledge::None && active != Some(it);
     Ok(match selectivity(entity, search) {
         Selectivity::Subset if has_common_value && !has_other_subset => false,
         // The index has the open rows, or the few of an incident or a batch operation.

@@ -107,7 +107,7 @@ impl Visits {
                 Some((number, Visit::Active)) => (number, ACTIVE),
                 Some((number, Visit::Canceled)) => (number, CANCELED),
                 Some((number, Visit::Completed)) => (number, COMPLETED),
-                Some((_, Visit::Any)) | None => continue,
+                Some((_, Visit::Any | Visit::Open)) | None => continue,
             };
             visits.0.entry(zone::element_id(context.connection, number)?).or_default()[column] +=
                 count;

@@ -128,12 +128,16 @@ impl Bound {
 pub(crate) enum Visit {
     /// Any row of the element, a multi-instance body included.
     Any,
+    /// Likewise, if it is active.
+    Open,
+    /// This and the following ones leave out multi-instance bodies.
     Active,
     Canceled,
     Completed,
 }
 
-const VISITS: [Visit; 4] = [Visit::Any, Visit::Active, Visit::Canceled, Visit::Completed];
+const VISITS: [Visit; 5] =
+    [Visit::Any, Visit::Open, Visit::Active, Visit::Canceled, Visit::Completed];
 
 /// The name of a counter: a hash bucket, or an element with a [`Visit`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -154,13 +158,13 @@ impl Label {
     }
 
     pub(crate) fn of_element(number: u32, visit: Visit) -> Self {
-        Self(ZONE_HASH_BUCKETS + (number << 2 | visit as u32))
+        Self(ZONE_HASH_BUCKETS + number * VISITS.len() as u32 + visit as u32)
     }
 
     /// The number of its element; `None` for a hash bucket.
     pub(crate) fn element(self) -> Option<(u32, Visit)> {
-        let bits = self.0.checked_sub(ZONE_HASH_BUCKETS)?;
-        Some((bits >> 2, VISITS[bits as usize & 3]))
+        let index = self.0.checked_sub(ZONE_HASH_BUCKETS)?;
+        Some((index / VISITS.len() as u32, VISITS[index as usize % VISITS.len()]))
     }
 }
 

@@ -26,24 +26,23 @@ pub(super) struct Changes {
 #[derive(Clone, Copy)]
 enum Event {
     Instance { leaf: Leaf, is_added: bool },
-    Element { number: u32, visit: Option<Visit>, sign: i8 },
+    Element { number: u32, visits: &'static [Visit], sign: i8 },
 }
 
-/// What an element instance with this state and type counts as, beside [`Visit::Any`].
-fn visit((state, kind): (Option<i64>, Option<i64>)) -> Option<Visit> {
-    let states = [
-        (ElementState::Active, Visit::Active),
-        (ElementState::Completed, Visit::Completed),
-        (ElementState::Terminated, Visit::Canceled),
-    ];
-    let (_, visit) = states.into_iter().find(|(it, _)| Some(it.number().into()) == state)?;
-    (kind != Some(ElementType::MultiInstanceBody as i64)).then_some(visit)
-}
-
-fn count(tally: &mut Counters, number: u32, visit: Option<Visit>, sign: i64) {
-    for visit in [Visit::Any].into_iter().chain(visit) {
-        tally.add(Label::of_element(number, visit), sign);
+/// What an element instance with this state and type counts as.
+fn visits((state, kind): (Option<i64>, Option<i64>)) -> &'static [Visit] {
+    let is = |wanted: ElementState| state == Some(wanted.number().into());
+    match kind == Some(ElementType::MultiInstanceBody as i64) {
+        true if is(ElementState::Active) => &[Visit::Any, Visit::Open],
+        false if is(ElementState::Active) => &[Visit::Any, Visit::Open, Visit::Active],
+        false if is(ElementState::Completed) => &[Visit::Any, Visit::Completed],
+        false if is(ElementState::Terminated) => &[Visit::Any, Visit::Canceled],
+        _ => &[Visit::Any],
     }
+}
+
+fn count(tally: &mut Counters, number: u32, visits: &[Visit], sign: i64) {
+    visits.iter().for_each(|visit| tally.add(Label::of_element(number, *visit), sign));
 }
 
 /// What a transaction has done to one instance.
@@ -66,8 +65,8 @@ impl Instance {
         let mut leaves = None;
         for (_, event) in events {
             match *event {
-                Event::Element { number, visit, sign } => {
-                    count(&mut self.delta, numbers[number as usize], visit, sign.into());
+                Event::Element { number, visits, sign } => {
+                    count(&mut self.delta, numbers[number as usize], visits, sign.into());
                 }
                 Event::Instance { leaf, is_added } => {
                     let [_, after] = leaves.get_or_insert([(!is_added).then_some(leaf), None]);
@@ -130,7 +129,7 @@ impl Changes {
         sign: i64,
     ) {
         self.events
-            .push((instance, Event::Element { number, visit: visit(row), sign: sign as i8 }));
+            .push((instance, Event::Element { number, visits: visits(row), sign: sign as i8 }));
     }
 
     /// Adds the changes of the tallies to those of the leaves. `numbers` translates the transaction's element numbers.
@@ -213,7 +212,7 @@ fn read_tallies(
         count(
             tallies.entry(row.get(0)?).or_default(),
             number,
-            visit((row.get(2)?, row.get(3)?)),
+            visits((row.get(2)?, row.get(3)?)),
             1,
         );
     }

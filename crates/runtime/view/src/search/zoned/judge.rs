@@ -8,7 +8,7 @@ use rusqlite::types::ValueRef;
 use skep_search::{Cell, Condition, FieldKind, Test, Value};
 
 use super::derived::{Derived, Values};
-use super::knowledge::Knowledge;
+use super::knowledge::{Knowledge, active_element, related};
 use crate::entity::column::Column;
 use crate::error::ViewError;
 use crate::search::Context;
@@ -77,6 +77,8 @@ struct Check<'a> {
     labels: Option<Vec<Label>>,
     /// The only label counts the rows that match.
     is_counted: bool,
+    /// The labels of another check include it.
+    is_implied: bool,
     /// For a variable: the definitions that may have it.
     definitions: Option<BTreeSet<i64>>,
 }
@@ -91,21 +93,21 @@ impl<'a> Check<'a> {
         let column = entity.column(condition.field).ok_or(ViewError::Unknown)?;
         let knowledge = Knowledge::of(source, condition);
         let (mut labels, mut definitions) = (hashes(source, column, condition), None);
+        let active = active_element(source, search);
         if knowledge == Knowledge::Visited {
+            let visit = if active.is_some() { Visit::Open } else { Visit::Any };
             let ids = condition.operands.iter().flat_map(|it| it.cell().each_text());
             let numbers = ids.map(|id| zone::element_number(connection, id));
             let numbers = numbers.collect::<Result<Vec<_>, _>>()?.into_iter().flatten();
-            labels = Some(numbers.map(|it| Label::of_element(it, Visit::Any)).collect());
+            labels = Some(numbers.map(|it| Label::of_element(it, visit)).collect());
         } else if matches!(column.kind, FieldKind::Variables) {
             definitions = definitions_with(connection, condition.variable_names())?;
         }
-        // Other conditions on element instances have to match the same one.
-        let related =
-            search.fields().filter(|it| entity.column(*it).is_some_and(|it| it.related.is_some()));
         let is_counted = knowledge == Knowledge::Visited
             && condition.operands.len() == 1
-            && related.count() == 1;
-        Ok(Self { condition, knowledge, labels, is_counted, definitions })
+            && (active.is_some() || related(source, search) == 1);
+        let is_implied = active == Some(condition);
+        Ok(Self { condition, knowledge, labels, is_counted, is_implied, definitions })
     }
 }
 
@@ -245,6 +247,7 @@ impl<'a> Judge<'a> {
             return Ok(Matches::if_all(check.condition.value_test().is_negated()));
         }
         Ok(match check.knowledge {
+            _ if check.is_implied => Matches::All,
             Knowledge::Constant => {
                 Matches::if_all(self.derived.get((definition, state, None))?.holds[index])
             }

@@ -1,6 +1,6 @@
 //! What the summaries of a source can tell about a condition or a sort order.
 
-use skep_search::{Condition, FieldKind, Kind, Test, Value};
+use skep_search::{Condition, FieldKind, Kind, Search, Test, Value};
 
 use crate::entity::column::Column;
 use crate::search::filter::names_missing_key;
@@ -56,6 +56,29 @@ impl Knowledge {
     pub(in crate::search) fn orders(source: &Source, field: i32) -> bool {
         source.entity.column(field).is_some_and(|it| Self::of_field(source, it) != Self::None)
     }
+}
+
+/// If a filter of process instances says nothing about their elements but that one with some id is active: the condition on
+/// the state. The counters of that id then decide both conditions.
+pub(in crate::search) fn active_element<'a>(
+    source: &Source,
+    search: &'a Search,
+) -> Option<&'a Condition> {
+    let is_state = |it: &&Condition| {
+        source.entity.column(it.field).is_some_and(|it| it.name == "elementInstanceState")
+            && it.test() == Test::In
+            && it.operands == [Value::from("ACTIVE")]
+    };
+    let has_id = search.conditions.iter().any(|it| Knowledge::of(source, it) == Knowledge::Visited);
+    search.conditions.iter().find(is_state).filter(|_| has_id && related(source, search) == 2)
+}
+
+/// The number of conditions on other tables. Those on one table have to match the same row.
+pub(super) fn related(source: &Source, search: &Search) -> usize {
+    search
+        .fields()
+        .filter(|it| source.entity.column(*it).is_some_and(|it| it.related.is_some()))
+        .count()
 }
 
 /// Whether [`Condition::holds`] for a sort value says what the SQL of the condition does.

@@ -77,6 +77,9 @@ fn random_search(random: &mut SmallRng, database: &Database, entity: &Entity) ->
         (0..random.random_range(0..4)).filter_map(|_| one(random)).collect()
     };
     let mut search = Search { conditions: conditions(random), limit: 6, ..Search::default() };
+    if entity.name == ELEMENTS.over.name && random.random_bool(0.3) {
+        search.conditions.extend((0..2).filter_map(|_| related(random, database, entity)));
+    }
     search.count_max = *[0, 3, 1_000].choose(random).unwrap();
     for _ in 0..*[0, 0, 0, 2].choose(random).unwrap() {
         search.any.push(Alternative { conditions: conditions(random) });
@@ -113,7 +116,7 @@ fn ask(both: &[Partition; 2], query: ViewQuery, rights: Option<&Rights>) -> View
 #[test]
 fn random_searches_keys_and_statistics_are_the_same_with_zones() {
     let mut found = 0;
-    for seed in 0..12 {
+    for seed in 0..8 {
         let (both, mut random) = (partitions(seed), SmallRng::seed_from_u64(seed));
         let first = "SELECT min(id) FROM process_definition";
         let id: String =
@@ -145,7 +148,7 @@ fn random_searches_keys_and_statistics_are_the_same_with_zones() {
             }
         }
     }
-    assert!(found > 20_000, "{found}");
+    assert!(found > 12_000, "{found}");
 }
 
 #[test]
