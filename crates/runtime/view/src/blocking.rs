@@ -29,6 +29,21 @@ pub(crate) async fn run_cancellable<T: Send + 'static>(
     run(move || work(wanted)).await
 }
 
+/// Runs work at a low priority, on a thread of its own, because a thread cannot raise its priority again. It blocks.
+pub(crate) fn at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> Result<T, ViewError> {
+    if simulation::is_active() {
+        return Ok(work());
+    }
+    std::thread::scope(|scope| {
+        let thread =
+            std::thread::Builder::new().name("skep-scan".to_owned()).spawn_scoped(scope, || {
+                skep_env::give_way();
+                work()
+            });
+        thread.map_err(|_| ViewError::Overloaded)?.join().map_err(|_| ViewError::Closed)
+    })
+}
+
 /// Like [`run`], without waiting for the result.
 pub(crate) fn spawn(work: impl FnOnce() + Send + 'static) {
     if simulation::is_active() {

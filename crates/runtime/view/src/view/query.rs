@@ -11,9 +11,6 @@ use crate::partition::Partition;
 use crate::partition::query::Execution;
 use crate::request::{ViewQuery, ViewRequest, ViewResponse};
 
-/// The execution, and its response if that was its last step.
-type Stepped = (Execution, Result<Option<ViewResponse>, ViewError>);
-
 impl View {
     /// Runs a query to its end, or until the future is dropped.
     pub(super) async fn query(
@@ -21,7 +18,9 @@ impl View {
         partition: Arc<Partition>,
         request: ViewRequest,
     ) -> Result<ViewResponse, ViewError> {
-        let may_scan = request.question.as_ref().is_some_and(ViewQuery::may_scan);
+        // In memory a long statement would stop the writes, which share its connection.
+        let may_be_slow =
+            !self.is_in_memory() && request.question.as_ref().is_some_and(ViewQuery::may_scan);
         let limit = ReadLimit {
             steps: self.0.hooks.steps.get().cloned(),
             ..ReadLimit::of(SEARCH_TIME_MAX)
@@ -31,12 +30,19 @@ impl View {
             partition.step(&mut execution, limit.clone())
         } else {
             let result;
-            let slot = self.0.searches.acquire().await?;
-            (execution, result) = step(&partition, execution, limit.clone(), slot).await?;
+            let (slot, partition, limit) =
+                (self.0.searches.acquire().await?, partition.clone(), limit.clone());
+            (execution, result) = blocking::run_cancellable(move |caller| {
+                let _slot = slot;
+                let result =
+                    partition.step(&mut execution, ReadLimit { caller: Some(caller), ..limit });
+                Ok((execution, result))
+            })
+            .await?;
             result
         };
         match result {
-            Err(ViewError::TooWide { .. }) if may_scan => execution.progress.is_slow = true,
+            Err(ViewError::TooWide { .. }) if may_be_slow => execution.progress.is_slow = true,
             Ok(None) => {}
             Ok(Some(response)) => return Ok(response),
             Err(error) => return Err(error),
@@ -48,7 +54,8 @@ impl View {
             .unwrap_or(Err(ViewError::TooWide { seconds }))
     }
 
-    /// Each step waits for its turn among the scans, and then behind the quick searches.
+    /// Each step waits for its turn among the scans, and then behind the quick searches. Its thread keeps both
+    /// slots until it has stopped.
     async fn scan(
         &self,
         partition: &Arc<Partition>,
@@ -58,28 +65,19 @@ impl View {
         let _admitted = self.0.scans.admit()?;
         loop {
             let slots = (self.0.scans.turn().await?, self.0.searches.acquire_unhurried().await?);
-            let limit = ReadLimit { time: SCAN_TIME_MAX, ..limit.clone() };
-            let (next, result) = step(partition, execution, limit, slots).await?;
-            if let Some(response) = result? {
+            let (partition, steps) = (partition.clone(), limit.steps.clone());
+            let (next, response) = blocking::run_cancellable(move |caller| {
+                let (_slots, limit) =
+                    (slots, ReadLimit { time: SCAN_TIME_MAX, caller: Some(caller), steps });
+                let response =
+                    blocking::at_low_priority(|| partition.step(&mut execution, limit))??;
+                Ok((execution, response))
+            })
+            .await?;
+            if let Some(response) = response {
                 return Ok(response);
             }
             execution = next;
         }
     }
-}
-
-/// Runs one step on a blocking thread, which keeps its slots until it has stopped.
-async fn step(
-    partition: &Arc<Partition>,
-    mut execution: Execution,
-    limit: ReadLimit,
-    slots: impl Send + 'static,
-) -> Result<Stepped, ViewError> {
-    let partition = partition.clone();
-    blocking::run_cancellable(move |caller| {
-        let result = partition.step(&mut execution, ReadLimit { caller: Some(caller), ..limit });
-        drop(slots);
-        Ok((execution, result))
-    })
-    .await
 }
