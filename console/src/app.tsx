@@ -20,6 +20,7 @@ import { Navigation, PLACES, placesOf } from "./navigation.tsx";
 import { Dialog } from "./parts/dialog.tsx";
 import { lazy } from "./parts/lazy.tsx";
 import { useListener } from "./parts/listener.ts";
+import { SearchBanner } from "./parts/searching.tsx";
 import { Button, Nothing, Pairs } from "./parts/small.tsx";
 import { useZone, ZoneSwitch } from "./parts/zone.tsx";
 import { SearchField } from "./search/field.tsx";
@@ -110,6 +111,7 @@ export function App() {
       <Lost />
       <HealthBanner />
       <ClockBanner />
+      <SearchBanner />
       <main id="main" tabIndex={-1}>
         <Caught key={place.path.join("/")}>
           <Page place={place} />

@@ -3,6 +3,7 @@ import { render } from "preact";
 import { SessionProvider } from "./access/provider.tsx";
 import { followLinks } from "./address.ts";
 import { Refusal, Unreachable } from "./api/client.ts";
+import { timeSearches } from "./api/slow.ts";
 import { App } from "./app.tsx";
 import { restorePrefix } from "./base-path.ts";
 import "./styles/pages.ts";
@@ -28,6 +29,8 @@ const queries = new QueryClient({
     mutations: { networkMode: "always" },
   },
 });
+
+timeSearches(queries.getQueryCache());
 
 const root = document.getElementById("app");
 if (root) {

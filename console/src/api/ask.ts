@@ -7,6 +7,7 @@ import { escaped } from "../search/condition.ts";
 import { callForText, get, post } from "./client.ts";
 import { findAll, findFirst, searchAll } from "./paging.ts";
 import { sortBy } from "./parameters.ts";
+import { searchOptions } from "./slow.ts";
 import type { Definition, ElementCount, ProcessCount, VersionCount } from "./types.ts";
 
 /** The file of a definition never changes. */
@@ -88,6 +89,7 @@ export function useElementCounts(definition: string | undefined, filter: object)
         signal,
       ),
     enabled: definition !== undefined,
+    ...searchOptions(filter),
     select: (found) => found.items,
   });
 }

@@ -2,6 +2,7 @@
 import { useInfiniteQuery } from "@tanstack/preact-query";
 import { post } from "./client.ts";
 import type * as Api from "./schema.ts";
+import { searchOptions, useBriefPlaceholder } from "./slow.ts";
 import type { Found } from "./types.ts";
 
 /** The largest page that the API returns. */
@@ -103,16 +104,18 @@ export function usePaged<T>(
   key: readonly string[],
   path: string,
   search: Search,
-  { size = 100, ...options }: PagedOptions = {},
+  { size = 100, refetchInterval, ...options }: PagedOptions = {},
 ) {
+  const queryKey = [...key, path, search, size];
   return useInfiniteQuery({
-    queryKey: [...key, path, search, size],
+    queryKey,
     queryFn: ({ pageParam, signal }) =>
       post<Found<T>>(path, { ...search, page: { limit: size, ...pageParam } }, signal),
     initialPageParam: {},
     getNextPageParam: (_, pages): object | undefined => pageAfter(pages, size),
     select: ({ pages }) => joined(pages),
-    placeholderData: (before) => before,
+    placeholderData: useBriefPlaceholder(queryKey),
+    ...searchOptions(search.filter, refetchInterval),
     ...options,
   });
 }

@@ -7,6 +7,7 @@ import { canOpen } from "../access/pages.ts";
 import { address } from "../address.ts";
 import { get, Refusal } from "../api/client.ts";
 import type { Topology } from "../api/schema.ts";
+import { isManual } from "../api/slow.ts";
 import { Icon } from "../parts/icon.tsx";
 
 const POLL_MS = 3_000;
@@ -49,7 +50,7 @@ export function useIsDegraded(): boolean {
 const hasServerError = ({ state: { error } }: Query): boolean =>
   error instanceof Refusal && error.status >= 500;
 
-/** A banner for every page: missing leaders, and requests that the server failed. Repeats the failed requests. */
+/** A banner for every page: missing leaders, and requests that the server failed. Repeats those, except slow scans. */
 export function HealthBanner() {
   const client = useQueryClient();
   const access = useAccess();
@@ -65,7 +66,7 @@ export function HealthBanner() {
   useEffect(() => {
     if (outage === "")
       client.refetchQueries(
-        { type: "active", predicate: hasServerError },
+        { type: "active", predicate: (it) => hasServerError(it) && !isManual(it) },
         { cancelRefetch: false },
       );
   }, [client, outage, dataUpdatedAt]);

@@ -8,6 +8,7 @@ import { useModel, useVersions } from "../api/ask.ts";
 import { useLive } from "../api/live.ts";
 import { isPartial, searchAll, usePaged } from "../api/paging.ts";
 import { parameter } from "../api/parameters.ts";
+import { refresh } from "../api/slow.ts";
 import type { Incident } from "../api/types.ts";
 import { count } from "../format.ts";
 import { ProcessField } from "../instances/filters.tsx";
@@ -15,6 +16,7 @@ import { Csv } from "../parts/csv.tsx";
 import { enumOptions, FilterBar, SelectFilter, TextFilter, TimeFilter } from "../parts/filter.tsx";
 import { PagedList } from "../parts/list.tsx";
 import { Button, Failed } from "../parts/small.tsx";
+import { useUnmountSignal } from "../parts/unmount.ts";
 import { incidentColumns } from "./columns.tsx";
 import { RetryDialog } from "./dialog.tsx";
 import { ERROR_TYPES, FILTERS, incidentSearch, sortOf } from "./filter.ts";
@@ -31,7 +33,7 @@ export function IncidentsPage() {
   const client = useQueryClient();
   const search = incidentSearch(query);
   const list = usePaged<Incident>(["changing", "incidents"], SEARCH, search);
-  useLive({}, () => client.invalidateQueries({ queryKey: ["changing", "incidents"] }));
+  useLive({}, () => refresh(client, ["changing", "incidents"]));
   return (
     <>
       <div class="row">
@@ -87,8 +89,10 @@ function Results({ list }: { list: ReturnType<typeof usePaged<Incident>> }) {
   const offersRetry =
     state !== "RESOLVED" &&
     access.canProcess("UPDATE_PROCESS_INSTANCE", parameter(query, "process"));
+  const signal = useUnmountSignal();
   const selectAll = useMutation({
-    mutationFn: () => searchAll<Incident>(SEARCH, incidentSearch(query), { max: SELECTION_MAX }),
+    mutationFn: () =>
+      searchAll<Incident>(SEARCH, incidentSearch(query), { max: SELECTION_MAX, signal }),
     onSuccess: ({ items }) => setSelected(new Map(items.map((it) => [keyOf(it), it]))),
   });
   const select = (keys: ReadonlySet<string>) => {
@@ -126,6 +130,7 @@ function Results({ list }: { list: ReturnType<typeof usePaged<Incident>> }) {
             Select all
           </Button>
         )}
+        {selectAll.isPending && <span>Selecting…</span>}
         {selected.size > 0 && (
           <>
             <Button onClick={() => setSelected(new Map())}>Clear selection</Button>

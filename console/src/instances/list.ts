@@ -3,6 +3,7 @@
 import { useInfiniteQuery, useQuery } from "@tanstack/preact-query";
 import { post } from "../api/client.ts";
 import { findAll } from "../api/paging.ts";
+import { searchOptions, useBriefPlaceholder } from "../api/slow.ts";
 import type { ElementInstance, Found, Incident, ProcessInstance } from "../api/types.ts";
 import { apiFilter, apiSort, type Filter } from "./filter.ts";
 
@@ -13,8 +14,9 @@ export const ROWS_MAX = 5_000;
 export const PLAN_MAX = 100_000;
 
 export function useInstances(filter: Filter, isValid: boolean) {
+  const queryKey = ["changing", "instances", filter];
   return useInfiniteQuery({
-    queryKey: ["changing", "instances", filter],
+    queryKey,
     queryFn: ({ pageParam, signal }) =>
       post<Found<ProcessInstance>>(
         "/v2/process-instances/search",
@@ -31,7 +33,8 @@ export function useInstances(filter: Filter, isValid: boolean) {
         ? (last.page.endCursor ?? undefined)
         : undefined,
     enabled: isValid,
-    placeholderData: (before) => before,
+    placeholderData: useBriefPlaceholder(queryKey),
+    ...searchOptions(isValid ? apiFilter(filter) : undefined),
   });
 }
 
@@ -39,8 +42,9 @@ export function useInstances(filter: Filter, isValid: boolean) {
 export async function allKeys(
   { filter, ...order }: { filter: object; sort?: object },
   max = Number.POSITIVE_INFINITY,
+  signal?: AbortSignal,
 ): Promise<string[]> {
-  const items = await findAll("process-instances", filter, { ...order, max });
+  const items = await findAll("process-instances", filter, { ...order, max, signal });
   return items.map((it) => it.processInstanceKey);
 }
 

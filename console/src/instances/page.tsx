@@ -1,6 +1,6 @@
 /** The list of instances: what is shown stands in the address. */
 
-import { useQueryClient } from "@tanstack/preact-query";
+import { useMutation, useQueryClient } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { change, usePlace } from "../address.ts";
@@ -12,6 +12,7 @@ import {
   useVersions,
 } from "../api/ask.ts";
 import { useLive } from "../api/live.ts";
+import { refresh } from "../api/slow.ts";
 import { Diagram } from "../diagram/diagram.tsx";
 import { count } from "../format.ts";
 import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
@@ -19,6 +20,7 @@ import { PlanDialog } from "../operations/plan.tsx";
 import { Csv } from "../parts/csv.tsx";
 import { Total } from "../parts/list.tsx";
 import { Button, Failed, Loading } from "../parts/small.tsx";
+import { useUnmountSignal } from "../parts/unmount.ts";
 import { Choice } from "./choice.tsx";
 import { apiFilter, apiSort, type Filter, faults, readFilter } from "./filter.ts";
 import { Filters } from "./filters.tsx";
@@ -48,9 +50,9 @@ export function InstancesPage() {
   const client = useQueryClient();
   const versions = useVersions(filter.process, filter.tenant || undefined).data;
   useLive(versions ? { definitions: versions.map((it) => it.processDefinitionKey) } : {}, () =>
-    client.invalidateQueries({ queryKey: ["changing"], predicate: isShort }),
+    refresh(client, ["changing"], isShort),
   );
-  // The list of the filter before stays while the next one loads, but not under a wrong one.
+  // The list of the filter before stays briefly while the next one loads, but not under a wrong one.
   const total = problems.length === 0 ? found.data?.pages[0]?.page : undefined;
   return (
     <>
@@ -168,12 +170,14 @@ interface SelectionProps {
 function Selection({ filter, total, hasMore, children }: SelectionProps) {
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [plan, setPlan] = useState<Action>();
-  const [error, setError] = useState<unknown>();
+  const signal = useUnmountSignal();
   const access = useAccess();
   const actionsFor = (instances: number) =>
     Object.values(ACTIONS).filter((it) => isOffered(access, it, filter.process, instances));
-  const selectAll = () =>
-    allKeys(searchOf(filter), PLAN_MAX).then((keys) => setSelected(new Set(keys)), setError);
+  const selectAll = useMutation({
+    mutationFn: () => allKeys(searchOf(filter), PLAN_MAX, signal),
+    onSuccess: (keys) => setSelected(new Set(keys)),
+  });
   return (
     <>
       <div class="row selection" role="status">
@@ -183,8 +187,11 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
           <span class="warned">This is the limit of one operation; more may match.</span>
         )}
         {total > 0 && selected.size < total && actionsFor(total).length > 0 && (
-          <Button onClick={selectAll}>Select all {hasMore ? "" : count(total)}</Button>
+          <Button disabled={selectAll.isPending} onClick={() => selectAll.mutate()}>
+            Select all {hasMore ? "" : count(total)}
+          </Button>
         )}
+        {selectAll.isPending && <span>Selecting…</span>}
         {selected.size > 0 && (
           <>
             <Button onClick={() => setSelected(new Set())}>Clear selection</Button>
@@ -205,7 +212,7 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
           </>
         )}
       </div>
-      <Failed error={error} />
+      <Failed error={selectAll.error} />
       {children(selected, actionsFor(1).length > 0 ? setSelected : undefined)}
       {plan && (
         <PlanDialog

@@ -137,7 +137,11 @@ function OpenIncidents({ operation }: { operation: string }) {
     queryKey: ["operation", operation, "incidents"],
     queryFn: async ({ signal }) =>
       openIncidents(
-        await allKeys({ filter: { batchOperationKey: operation, hasIncident: true } }),
+        await allKeys(
+          { filter: { batchOperationKey: operation, hasIncident: true } },
+          undefined,
+          signal,
+        ),
         signal,
       ),
     refetchInterval: 3_000,

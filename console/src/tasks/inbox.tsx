@@ -5,6 +5,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { address, changed, go, here, usePlace } from "../address.ts";
 import { useLive } from "../api/live.ts";
+import { refresh } from "../api/slow.ts";
 import { inboxPrefix } from "../draft-keys.ts";
 import { Saved } from "../instances/saving.tsx";
 import { Csv } from "../parts/csv.tsx";
@@ -47,9 +48,8 @@ export function Inbox({ task }: { task?: string }) {
   const readsInstances = access.can("PROCESS_DEFINITION:READ_PROCESS_INSTANCE");
   const filter = readFilter(query, { me, myGroups: access.groups, readsInstances });
   const list = useTaskList(filter);
-  const refresh = () => client.invalidateQueries({ queryKey: ["changing"] });
   // The stream reports only the processes whose instances the user may read.
-  useLive({ pauseMs: 3_000, isPolled: !readsInstances }, refresh);
+  useLive({ pauseMs: 3_000, isPolled: !readsInstances }, () => refresh(client, ["changing"]));
   // A failure keeps the drafts until the next visit; the list reports its cause.
   useEffect(() => void removeEndedDrafts(drafts, access).catch(() => undefined), [drafts]);
 
@@ -102,7 +102,7 @@ export function Inbox({ task }: { task?: string }) {
         <StartProcess
           onStarted={(text) => {
             announce(text);
-            refresh();
+            client.invalidateQueries({ queryKey: ["changing"] });
           }}
         />
         {access.canReadTasks && canSearch(filter) && (
