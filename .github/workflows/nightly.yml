@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [advisories, long, valgrind, sim, mutations, size, counts, crash, cluster, chaos, upgrade, s3, login, operaton, feel-oracle, placement, kubernetes, runtimes, launchers, libraries, fuzz]
+        step: [advisories, long, valgrind, sim, mutations, size, counts, history, crash, cluster, chaos, upgrade, s3, login, operaton, feel-oracle, placement, kubernetes, runtimes, launchers, libraries, fuzz]
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     # The cluster and Kubernetes tests need root, namespaces, and an init that reaps processes.
@@ -35,11 +35,11 @@ jobs:
         shell: bash
     env:
       STEP: ${{ matrix.step }}
-      SKEP_CONSOLE: ${{ contains(fromJSON('["login", "size", "counts", "runtimes", "launchers"]'), matrix.step) && 'required' || 'off' }}
+      SKEP_CONSOLE: ${{ contains(fromJSON('["login", "size", "counts", "history", "runtimes", "launchers"]'), matrix.step) && 'required' || 'off' }}
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
-          # The upgrade test builds earlier releases from the history.
+          # The steps `upgrade` and `history` build earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
       - if: env.SKEP_CONSOLE == 'required'

@@ -8,6 +8,7 @@ mod catch_up;
 mod compare;
 mod counts;
 mod endurance;
+pub(crate) mod history;
 mod import;
 mod load;
 mod long_running;
@@ -23,7 +24,6 @@ use crate::shell::{self, Outcome};
 use crate::{revision, workspace};
 use load::Load;
 use std::path::{Path, PathBuf};
-use view::Measured;
 
 /// What to measure, and for how long.
 #[derive(clap::Args)]
@@ -35,9 +35,11 @@ pub(crate) struct Options {
     /// Measure expressions and decisions beside dsntk 0.3 (the crate `benches/decisions`) instead of a server
     #[arg(long, conflicts_with = "against")]
     decisions: bool,
-    /// Measure what the view costs and how quick its searches are, with and without it in one run
-    #[arg(long, conflicts_with_all = ["against", "decisions", "only"])]
+    /// Search, delete, back up and upgrade a history of `--instances`, and fail where a must does not hold; Linux only
+    #[arg(long, conflicts_with_all = ["against", "decisions", "plot"])]
     view: bool,
+    #[command(flatten)]
+    history: history::Options,
     /// Measure the cost of TLS, tokens and 10 000 authorizations; needs Java and Maven for Keycloak
     #[arg(long, conflicts_with_all = ["against", "decisions", "view", "only"])]
     access: bool,
@@ -72,13 +74,13 @@ pub(crate) struct Options {
           value_parser = clap::value_parser!(u32).range(60..),
           conflicts_with_all = ["publish", "decisions", "view", "access", "sizing", "rival", "counts", "overload", "drift", "long_running", "import", "against", "baseline"])]
     catch_up: Option<u32>,
-    /// Another `skep` to compare with, like `--against COMMIT`; with `--access`, to compare the unprotected server with
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["decisions", "view", "sizing"])]
+    /// Another `skep` to compare with, like `--against COMMIT`; with `--access`, to compare the unprotected server with; with `--view`, release 0.1.4
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["decisions", "sizing"])]
     baseline: Option<PathBuf>,
-    /// Instances in the history of `--view`, `--catch-up` and `--publish`
+    /// Instances in the history of `--view` and `--catch-up`
     #[arg(long, default_value_t = 1_000_000)]
     instances: u64,
-    /// Measure this program instead of a release build of the sources; `--view` needs `examples/history` beside it
+    /// Measure this program instead of a release build of the sources
     #[arg(long, value_name = "FILE", conflicts_with = "decisions")]
     binary: Option<PathBuf>,
     /// Draw what `--decisions` or a comparison measured into this file, as SVG
@@ -108,7 +110,7 @@ pub(crate) struct Options {
     /// Instances that wait when the server is killed
     #[arg(long, default_value_t = 100_000)]
     waiting_killed: u64,
-    /// Only figures whose name contains this; may be given several times
+    /// Only figures whose name contains this, or with `--view` only this part; may be given several times
     #[arg(long, value_name = "TEXT")]
     only: Vec<String>,
     /// Write the table into this file too
@@ -124,7 +126,7 @@ impl Options {
 
     fn is_comparison(&self) -> bool {
         let has_other = self.compare.rival || self.revision().is_some() || self.baseline.is_some();
-        has_other && !(self.access || self.counts || self.overload)
+        has_other && !(self.view || self.access || self.counts || self.overload)
     }
 
     fn wants(&self, name: &str) -> bool {
@@ -177,6 +179,7 @@ pub(crate) fn run(options: Options) -> Outcome {
     let root = workspace::root();
     // Before the build, so that a typing error shows at once.
     let commit = options.revision().map(|name| revision::resolve(&root, name)).transpose()?;
+    let history = options.view.then(|| history::Benchmark::new(&options)).transpose()?;
     if options.decisions {
         return decisions(&root, &options);
     }
@@ -188,14 +191,11 @@ pub(crate) fn run(options: Options) -> Outcome {
     let folder = target.join("bench");
     std::fs::create_dir_all(&folder).map_err(shell::cannot("create", &folder))?;
     let load = Load::new(binary.clone(), folder, options.warm_up_seconds);
+    if let Some(history) = history {
+        return history.run(&binary, &load);
+    }
     if options.publish {
         return page::publish(&root, &target, &binary, &load, options);
-    }
-    if options.view {
-        let (seconds, instances) = (options.seconds, options.instances);
-        let root = options.binary.is_none().then_some(root.as_path());
-        let measured = Measured { root, binary: &binary, load: &load, seconds, instances };
-        return options.finish(&measured.run()?);
     }
     if options.sizing.sizing {
         let table = sizing::run(&binary, &load, &options)?;

@@ -7,8 +7,7 @@ use std::path::Path;
 use std::process::Command;
 
 use super::load::Load;
-use super::view::Measured;
-use super::{Options, access, compare, counts, endurance};
+use super::{Options, access, compare, counts, endurance, view};
 use crate::package::files;
 use crate::revision;
 use crate::shell::{self, Outcome};
@@ -36,13 +35,12 @@ pub(super) fn publish(
 ) -> Outcome {
     let chart = load.folder.join("rival.svg");
     (options.compare.rival, options.plot) = (true, Some(chart.clone()));
-    let (seconds, instances) = (options.seconds, options.instances);
+    let seconds = options.seconds;
     let builds = [("Skep", binary.to_owned())];
-    let view = Measured { root: Some(root), binary, load, seconds, instances };
     let sections: [Section<'_>; 7] = [
         ("run", &|| describe_run(root)),
         ("access", &|| access::run(binary, None, load, target, seconds)),
-        ("history", &|| view.run()),
+        ("history", &|| view::table(binary, load, seconds)),
         (COUNTS, &|| counts::run(&builds, load, &options)),
         ("overload", &|| endurance::overload(&builds, load, seconds)),
         ("retention", &|| endurance::drift(binary, load, DRIFT_MINUTES)),

@@ -8,6 +8,7 @@ use super::job::{Job, Needs, Plan};
 use super::names;
 use super::piece::{Evidence, Piece, Task};
 use super::scope::{self, Scope};
+use crate::bench::history::BASELINE;
 use crate::package::files;
 use crate::upgrade_test::RELEASES;
 use crate::workspace::{self, Package};
@@ -27,6 +28,9 @@ const PIECE_MODELS: u64 = 100;
 /// Instances that are imported from Operaton and run to their end.
 const IMPORTED: u64 = 10_000;
 
+/// Instances of the long history: what one server writes in a quarter of an hour.
+const HISTORY_INSTANCES: u64 = 10_000_000;
+
 /// Makes Cargo run a test binary under Memcheck.
 const MEMCHECK: &str = "target.\"cfg(all())\".runner=\"valgrind --error-exitcode=99 --leak-check=full \
                         --show-leak-kinds=definite --errors-for-leak-kinds=definite\"";
@@ -45,6 +49,7 @@ pub(super) enum Step {
     Mutations,
     Size,
     Counts,
+    History,
     Crash,
     Cluster,
     Chaos,
@@ -115,6 +120,11 @@ impl Step {
             Self::Counts => {
                 fixed([Task { needs_console: true, ..xtask("bench --counts --check") }])
             }
+            // One piece, because all parts share the fill. The console is there for the same reason as above.
+            Self::History => {
+                let task = xtask(&format!("bench --view --instances {HISTORY_INSTANCES}"));
+                fixed([Task { needs_console: true, ..task }])
+            }
             Self::Crash => seeded("crash-test --rounds 50"),
             Self::Cluster => {
                 let names = names::cluster_scenarios(root)?;
@@ -149,7 +159,7 @@ impl Step {
             Self::Size | Self::Counts => &[Server, Path(crate::size::PAGE)],
             Self::Crash => &[Server, SystemTest("crash")],
             Self::Cluster | Self::Upgrade => &[Server, SystemTest("cluster")],
-            Self::Chaos => &[Server],
+            Self::Chaos | Self::History => &[Server],
             Self::S3 => &[Server, SystemTest("backup")],
             Self::Login => &[Server, Path("examples")],
             Self::Operaton => {
@@ -213,6 +223,10 @@ impl Step {
             Self::Valgrind => programs(&["valgrind"]),
             Self::Counts => programs(&["node", "npm", "valgrind"]),
             Self::Size => programs(&["node", "npm", "strip"]),
+            Self::History => Needs {
+                programs: &["node", "npm"],
+                probes: &[(&["git", "cat-file", "-e", BASELINE], "needs the git history")],
+            },
             Self::Upgrade => Needs {
                 programs: &[],
                 probes: &[(
