@@ -179,7 +179,7 @@ enum Task {
         arguments: Vec<String>,
     },
     /// Run the benchmarks of docs/benchmarks.md, or compare with another engine or commit
-    Bench(bench::Options),
+    Bench(Box<bench::Options>),
     /// Check the size of the stripped release binary against the published one
     Size(size::Options),
     /// Run the libFuzzer targets; needs a nightly compiler and cargo-fuzz
@@ -232,7 +232,7 @@ fn main() -> ExitCode {
         Task::ChaosTest(options) => chaos_test::run(&options),
         Task::ChaosBroken => broken::run(),
         Task::Sim { arguments } => sim::run(&arguments),
-        Task::Bench(options) => bench::run(options),
+        Task::Bench(options) => bench::run(*options),
         Task::Size(options) => size::run(&options),
         Task::Fuzz(options) => fuzz::run(&options),
         Task::Nightly(options) => nightly::run(&options),

@@ -50,6 +50,7 @@ struct Due {
 /// The client that starts and ends all instances of one server.
 pub(super) struct Filler {
     plan: Plan,
+    pool: Pool,
     due: BTreeMap<u64, Due>,
 }
 
@@ -61,35 +62,34 @@ impl Filler {
             ("risk.dmn", include_str!("risk.xml")),
         ];
         server.rest.deploy(files.into_iter().map(|(name, text)| (name.into(), text.into())))?;
-        Ok(Self { plan, due: BTreeMap::new() })
+        Ok(Self { plan, pool: Pool::to(server.ports.rest), due: BTreeMap::new() })
     }
 
     /// Starts and ends the instances of an hour.
     pub(super) fn fill(&mut self, server: &Server, hour: u64) -> Outcome {
-        // The server closes connections that stay idle during a measurement.
-        let mut pool = Pool::connect(server.ports.rest)?;
         let steps = self.plan.steps_per_hour();
         for step in 0..steps {
             server.set_clock(calendar::epoch_ms(hour) + step * HOUR_MS / steps)?;
-            self.start(server, &mut pool, hour, self.plan.step(hour, step))?;
+            self.start(server, hour, self.plan.step(hour, step))?;
         }
         let Due { mut posts, reviews } = self.due.remove(&hour).unwrap_or_default();
         for instances in reviews.chunks(TASKS_MAX) {
             posts.extend(task_completions(server, instances)?);
         }
-        pool.post_all(&posts)?;
+        self.pool.post_all(&posts)?;
         if server.now_ms()? >= calendar::epoch_ms(hour + 1) {
             return Err(format!("hour {hour} took so long that its dates are not as planned"));
         }
         Ok(())
     }
 
-    fn start(&mut self, server: &Server, pool: &mut Pool, hour: u64, step: Range<u64>) -> Outcome {
+    fn start(&mut self, server: &Server, hour: u64, step: Range<u64>) -> Outcome {
         let scenarios: Vec<_> = step.clone().map(|it| self.plan.scenario(it)).collect();
         let create = |(number, scenario): (u64, &Scenario)| {
             (CREATE.to_owned(), self.plan.creation(number, scenario.process))
         };
-        let responses = pool.post_all(&step.zip(&scenarios).map(create).collect::<Vec<_>>())?;
+        let responses =
+            self.pool.post_all(&step.zip(&scenarios).map(create).collect::<Vec<_>>())?;
         let mut jobs =
             activate(server, scenarios.iter().filter(|it| it.process.has_job()).count())?;
         let mut posts = Vec::new();
@@ -124,7 +124,7 @@ impl Filler {
             };
             queue.push((path, "{}".to_owned()));
         }
-        pool.post_all(&posts).map(drop)
+        self.pool.post_all(&posts).map(drop)
     }
 }
 

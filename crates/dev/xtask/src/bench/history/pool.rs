@@ -16,14 +16,30 @@ const CONNECTIONS: usize = 128;
 /// Pause before requests that backpressure has rejected are sent again.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
+/// Connections that were unused for longer are replaced: the server closes them after 75 s.
+const IDLE_MAX: Duration = Duration::from_secs(30);
+
 /// A path and a JSON body.
 pub(super) type Post = (String, String);
 
 /// Keep-alive connections to a port on loopback.
-pub(super) struct Pool(Vec<BufReader<TcpStream>>);
+pub(super) struct Pool {
+    port: u16,
+    connections: Vec<BufReader<TcpStream>>,
+    /// When all of them last had a request, or were opened.
+    used: Option<Instant>,
+}
 
 impl Pool {
-    pub(super) fn connect(port: u16) -> Result<Self, String> {
+    pub(super) fn to(port: u16) -> Self {
+        Self { port, connections: Vec::new(), used: None }
+    }
+
+    fn reconnect_if_idle(&mut self) -> Result<(), String> {
+        if self.used.is_some_and(|it| it.elapsed() < IDLE_MAX) {
+            return Ok(());
+        }
+        let port = self.port;
         let connect = |_| {
             let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
             stream.set_nodelay(true)?;
@@ -31,7 +47,10 @@ impl Pool {
             Ok(BufReader::new(stream))
         };
         let connections: std::io::Result<_> = (0..CONNECTIONS).map(connect).collect();
-        connections.map(Self).map_err(|error| format!("cannot connect to port {port}: {error}"))
+        self.connections =
+            connections.map_err(|error| format!("cannot connect to port {port}: {error}"))?;
+        self.used = Some(Instant::now());
+        Ok(())
     }
 
     /// The bodies of the responses, in the order of the requests. Only backpressure is retried, which has no effect.
@@ -59,10 +78,14 @@ impl Pool {
         pending: &[usize],
         bodies: &mut [String],
     ) -> Result<Vec<usize>, String> {
+        self.reconnect_if_idle()?;
+        if pending.len() >= CONNECTIONS {
+            self.used = Some(Instant::now());
+        }
         let (mut unsent, mut rejected) = (pending.iter().copied(), Vec::new());
         let mut in_flight = VecDeque::new();
         let failed = |index: usize, error| format!("POST {}: {error}", posts[index].0);
-        for (connection, index) in self.0.iter_mut().zip(&mut unsent) {
+        for (connection, index) in self.connections.iter_mut().zip(&mut unsent) {
             send(connection.get_mut(), &posts[index]).map_err(|it| failed(index, it))?;
             in_flight.push_back((connection, index));
         }

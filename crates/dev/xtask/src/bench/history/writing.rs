@@ -29,7 +29,7 @@ impl<'a> Writer<'a> {
     /// Creates as many instances as the light load has on another server, so that both have the same history.
     pub(super) fn add_load(&self, instances: u64) -> Outcome {
         let posts: Vec<_> = (0..instances).map(|_| (CREATE.into(), HEARTBEAT.into())).collect();
-        Pool::connect(self.server.ports.rest)?.post_all(&posts)?;
+        Pool::to(self.server.ports.rest).post_all(&posts)?;
         self.server.await_view()
     }
 }
