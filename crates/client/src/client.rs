@@ -288,6 +288,7 @@ impl Client {
             async move { search.search(request).await }
         })
         .await
+        .map_err(Error::of_search)
     }
 
     /// Evaluates a decision. A failed evaluation is an answer with a failure message, not an error.

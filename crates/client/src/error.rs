@@ -98,6 +98,17 @@ impl Error {
         }
     }
 
+    /// With the advice for a search, which changes nothing, and may take longer than any command.
+    pub(crate) fn of_search(self) -> Self {
+        // The server reports the caller's deadline as a cancellation.
+        if !matches!(self.code, Some(Code::DeadlineExceeded | Code::Cancelled)) {
+            return self;
+        }
+        let advice = "The search may have to scan the history: narrow its filter, or raise the request timeout \
+                      (--request-timeout).";
+        Self { advice: Some(advice), ..self }
+    }
+
     /// No token could be obtained, so nothing was sent.
     pub(crate) fn no_token(kind: ErrorKind, message: String) -> Self {
         let access_problem = Some(AccessProblem::NoToken);
@@ -267,6 +278,13 @@ fn innermost(error: &dyn StdError) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_search_that_times_out_is_advised_to_narrow_its_filter() {
+        let advice = |status: Status| Error::from(status).of_search().advice();
+        assert!(advice(Status::cancelled("Timeout expired")).contains("narrow its filter"));
+        assert!(!advice(Status::unavailable("no leader")).contains("narrow its filter"));
+    }
 
     #[test]
     fn every_code_of_the_contract_has_its_kind() {
