@@ -214,6 +214,11 @@ impl Disk for FaultyDisk {
         self.inner.rename(from, to)
     }
 
+    fn hard_link(&self, from: &Path, to: &Path) -> io::Result<()> {
+        self.faults.check(DiskOperation::Rename)?;
+        self.inner.hard_link(from, to)
+    }
+
     fn remove(&self, path: &Path) -> io::Result<()> {
         self.faults.check(DiskOperation::Remove)?;
         self.inner.remove(path)

@@ -124,6 +124,16 @@ pub trait Disk: Send + Sync {
     /// `NotFound` when there is no such file; or the disk fails.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
 
+    /// Gives a file a second name, which may be in another folder. Its content stays until both are removed.
+    ///
+    /// # Errors
+    /// `NotFound` when there is no such file, `AlreadyExists` when the new name is taken; or the disk fails or has no
+    /// hard links.
+    fn hard_link(&self, from: &Path, to: &Path) -> io::Result<()> {
+        let _ = (from, to);
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
     /// Removes a file.
     ///
     /// # Errors
