@@ -42,9 +42,9 @@ mod zone;
 pub use backend::{Backend, ClockControl};
 pub use backup::{
     ARCHIVE, ArchiveStore, Archiving, BackupError, BackupId, BackupState, BackupStatus,
-    BackupStore, DOCUMENTS, Increment, Lineage, Listing, MANIFEST, NewFile, Part, PartStatus,
-    Period, REQUEST, RemoteError, Restorability, RestoreRange, Retention, SUCCESSOR, Schedule,
-    StoredFile, id_of,
+    BackupStore, DOCUMENTS, Gzip, Increment, Lineage, LinkStore, Listing, MANIFEST, NewFile, Part,
+    PartStatus, Period, REQUEST, RemoteError, Restorability, RestoreRange, Retention, SUCCESSOR,
+    Schedule, StoredFile, id_of,
 };
 pub use clock_offset::ClockOffset;
 pub use cluster_config::{

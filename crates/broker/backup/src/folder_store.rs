@@ -6,7 +6,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use skep_broker_api::{ARCHIVE, ArchiveStore, BackupId, BackupStore, NewFile, id_of};
+use skep_broker_api::{ARCHIVE, ArchiveStore, BackupId, BackupStore, LinkStore, NewFile, id_of};
 use skep_env::{Disk, DiskFile, IncrementalSync, OpenMode, remove_tree};
 
 use crate::limits::BACKUP_WRITE_BYTES;
@@ -140,6 +140,20 @@ impl ArchiveStore for FolderStore {
     }
 }
 
+impl LinkStore for FolderStore {
+    fn link(&self, from: BackupId, to: BackupId, name: &str) -> io::Result<()> {
+        // Not by way of an unfinished file: a later write would truncate that, and with it the file of `from`.
+        let path = self.path(to, name);
+        self.disk.create_dir(parent(&path)).map_err(denied_at(parent(&path)))?;
+        self.remove(&path)?;
+        self.disk.hard_link(&self.path(from, name), &path)
+    }
+
+    fn sync_links(&self, id: BackupId, name: &str) -> io::Result<()> {
+        self.disk.sync_dir(parent(&self.path(id, name)))
+    }
+}
+
 impl BackupStore for FolderStore {
     fn location(&self) -> Option<String> {
         Some(std::path::absolute(&self.folder).ok()?.display().to_string())
@@ -179,6 +193,10 @@ impl BackupStore for FolderStore {
         // If this fails, the lock file is deleted with the backup.
         drop(self.disk.remove(&lock));
         written
+    }
+
+    fn links(&self) -> Option<&dyn LinkStore> {
+        Some(self)
     }
 
     fn archive(&self) -> Option<&dyn ArchiveStore> {

@@ -19,7 +19,10 @@
 //!
 //! # Layout of a backup
 //! - `request.json`: the coordinating node, its lease, and the reason of a failure.
-//! - `partition-P/node-N.snapshot`, `.log`, `.part.json`, `.failed.json`: the part that node N wrote, or its failure.
+//! - `partition-P/node-N.snapshot.gz`, `.log.gz`, `.sqlite.gz`, `.part.json`, `.failed.json`: the part that node N wrote,
+//!   or its failure. Below feature level 5 nothing is compressed.
+//! - `partition-P-history/node-N.sqlite.I.gz`: in a folder, the history in chunks instead. Unchanged chunks are hard
+//!   links to those of an earlier backup.
 //! - `documents.archive`: the documents, if there are any.
 //! - `manifest.json`: see [`Manifest`].
 //! - `successor.txt`: when a later incarnation began (ADR 39).

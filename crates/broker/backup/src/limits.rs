@@ -116,6 +116,21 @@ pub(crate) const INCARNATION_RECORD_RETRY: std::time::Duration = std::time::Dura
 /// Bytes of one write to a backup file, so that it can be synced in small steps.
 pub(crate) const BACKUP_WRITE_BYTES: usize = 256 * 1024;
 
+/// Smallest chunk of a history, in uncompressed bytes. Smaller ones share more, but each costs a file and two syncs.
+pub(crate) const BACKUP_CHUNK_BYTES_MIN: usize = 256 * 1024;
+
+/// Chunks of a history beyond which their size doubles: at 40 ms for a file on a network share, they take 11 minutes.
+pub(crate) const BACKUP_CHUNKS_MAX: u64 = 16_384;
+
+/// Largest chunk, in uncompressed bytes: a part has four in memory. A history above 64 GiB has more chunks instead.
+pub(crate) const BACKUP_CHUNK_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// Level of gzip: the fastest, because the view's WAL grows for as long as its snapshot is being compressed.
+pub(crate) const BACKUP_GZIP_LEVEL: u32 = 1;
+
+/// Latest backups in which a part looks for chunks to share: each costs a read of its manifest.
+pub(crate) const BACKUP_SHARING_CANDIDATES_MAX: usize = 64;
+
 /// How long after its completion the request for a backup's other half may join it, in milliseconds: a script needs
 /// seconds between the two, and a later request must not mistake old data for a new backup.
 pub(crate) const BACKUP_JOIN_WINDOW_MS: u64 = 15 * 60_000;

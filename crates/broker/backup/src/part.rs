@@ -18,9 +18,7 @@ use skep_storage::{StateError, StateView, snapshot};
 use skep_view::{Snapshot, View, ViewError};
 
 use crate::format::log_file;
-use crate::format::{
-    BackupRequest, FAILED_SUFFIX, HISTORY_SUFFIX, MeasuredFile, PART_SUFFIX, part_folder,
-};
+use crate::format::{BackupRequest, FAILED_SUFFIX, MeasuredFile, PART_SUFFIX, PartFiles};
 use crate::ids::is_marker;
 use crate::limits;
 use crate::owner::ClusterSource;
@@ -144,63 +142,75 @@ impl PartUpload {
                 return self.status.set_backup_failure(self.checkpoint, reason);
             }
         }
+        let files = PartFiles {
+            store: &*self.store,
+            cluster: &cluster,
+            id: self.id,
+            checkpoint: self.checkpoint,
+            partition: self.partition,
+            node_id: self.node_id,
+        };
         let result = match captured {
-            Ok(captured) => self.write_files(captured, copied).await,
+            Ok(captured) => self.write_files(files, captured, copied).await,
             Err(failure) => Err(failure),
         };
         if let Err(failure) = result {
             tracing::warn!(
                 partition = self.partition, backup = self.id, reason = %failure, "the partition backup failed"
             );
-            if let Err(error) = self.write_failure(&failure) {
+            if let Err(error) = self.write_failure(files, &failure) {
                 tracing::warn!(partition = self.partition, %error, "cannot write the failure reason to the backup store");
                 self.status.set_backup_failure(self.checkpoint, failure.reason);
             }
         }
+        // Below this level, the coordinator of an earlier release may write its request after the part.
+        if cluster.level >= FeatureLevel::V3 {
+            BackupRequest::remove_orphans(&*self.store, self.id);
+        }
     }
 
     /// Writes nothing if the backup has no request: either its driver retries, or the backup was deleted.
-    fn write_failure(&self, failure: &PartFailure) -> io::Result<()> {
+    fn write_failure(&self, files: PartFiles<'_>, failure: &PartFailure) -> io::Result<()> {
         if !self.is_requested()? {
             return Ok(());
         }
         let bytes = serde_json::to_vec(failure)?;
-        self.store.put(self.id, &self.name(FAILED_SUFFIX), &bytes)
-    }
-
-    fn name(&self, suffix: &str) -> String {
-        format!("{}/node-{}{suffix}", part_folder(self.partition), self.node_id)
+        self.store.put(self.id, &files.name(FAILED_SUFFIX), &bytes)
     }
 
     fn is_requested(&self) -> io::Result<bool> {
-        Ok(BackupRequest::read(&*self.store, self.id)?.is_some())
+        let request = BackupRequest::read(&*self.store, self.id)?;
+        // After a deletion, a later backup may have the same id.
+        Ok(request.is_some_and(|it| it.checkpoint_id.is_none_or(|it| it == self.checkpoint)))
     }
 
     /// Whether there is nothing to write: the backup is complete, or this node wrote the part before.
-    fn is_known(&self) -> io::Result<bool> {
+    fn is_known(&self, files: PartFiles<'_>) -> io::Result<bool> {
         Ok(self.store.get(self.id, MANIFEST)?.is_some()
-            || self.store.get(self.id, &self.name(PART_SUFFIX))?.is_some())
+            || self.store.get(self.id, &files.name(PART_SUFFIX))?.is_some())
     }
 
     async fn write_files(
         &self,
+        files: PartFiles<'_>,
         mut captured: CapturedPart,
         copied: StepGuard,
     ) -> Result<(), PartFailure> {
         let failed = |error: io::Error| {
             PartFailure::new(format!("the backup store cannot be used: {error}"))
         };
-        if self.is_known().map_err(failed)? {
+        if self.is_known(files).map_err(failed)? {
             return Ok(());
         }
         // Take the view's snapshot concurrently: the view does not hold it for as long as a long log takes to upload.
         let history = self.history(captured.position);
-        let log = self.write_log(&mut captured).inspect(|_| drop(copied));
+        let log = Self::write_log(files, &mut captured).inspect(|_| drop(copied));
         let (log, history) = try_join(log, history).await?;
-        let snapshot = self.write_snapshot(&*captured.view)?;
-        let history = history.map(|it| self.write_history(&it)).transpose()?;
-        let others = [&snapshot, &history].into_iter().flatten();
-        let bytes = log.bytes + others.map(|file| file.bytes).sum::<u64>();
+        let snapshot = Self::write_snapshot(files, &*captured.view)?;
+        let history = history.map(|it| {
+            let pieces = it.pieces().map(|piece| piece.map_err(|error| self.lacks_history(&error)));
+            files.write_history(it.bytes(), pieces)
+        });
         let part = Part {
             partition_id: self.partition,
             node_id: self.node_id,
@@ -210,27 +220,30 @@ impl PartUpload {
             entry_index: captured.up_to.index,
             snapshot,
             log,
-            history,
+            history: history.transpose()?,
             created_at_ms: self.clock.now_ms(),
             increment: None,
         };
         let json = serde_json::to_vec_pretty(&part).map_err(PartFailure::new)?;
         // Not `put`: object storage retries a file for longer, and the whole part depends on this one.
-        let mut file = self.create(PART_SUFFIX)?;
+        let mut file = MeasuredFile::create(&*self.store, self.id, files.name(PART_SUFFIX))?;
         file.append(&json)?;
         file.finish()?;
         tracing::info!(
             partition = self.partition,
             backup = self.id,
             position = captured.position,
-            bytes,
+            bytes = part.bytes(),
             "wrote the partition backup"
         );
         Ok(())
     }
 
-    async fn write_log(&self, captured: &mut CapturedPart) -> Result<StoredFile, PartFailure> {
-        let mut file = self.create(".log")?;
+    async fn write_log(
+        files: PartFiles<'_>,
+        captured: &mut CapturedPart,
+    ) -> Result<StoredFile, PartFailure> {
+        let mut file = files.create(".log")?;
         file.append(&log_file::header())?;
         let (mut after, mut count) = (captured.after, 0);
         while let Some((backlog, stored)) = captured.backlog.as_mut().zip(after)
@@ -263,9 +276,12 @@ impl PartUpload {
     }
 
     /// Uploads the state; `None` for a partition that has never stored a checkpoint.
-    fn write_snapshot(&self, view: &dyn StateView) -> Result<Option<StoredFile>, PartFailure> {
+    fn write_snapshot(
+        files: PartFiles<'_>,
+        view: &dyn StateView,
+    ) -> Result<Option<StoredFile>, PartFailure> {
         let Some(meta) = view.meta().map_err(PartFailure::new)? else { return Ok(None) };
-        let mut file = self.create(".snapshot")?;
+        let mut file = files.create(".snapshot")?;
         let mut sink = |bytes: &[u8]| file.append(bytes).map_err(io::Error::other);
         snapshot::export(view, &meta, &mut sink).map_err(PartFailure::new)?;
         file.finish().map(Some)
@@ -287,17 +303,5 @@ impl PartUpload {
              as searchable",
             self.node_id
         ))
-    }
-
-    fn write_history(&self, snapshot: &Snapshot) -> Result<StoredFile, PartFailure> {
-        let mut file = self.create(HISTORY_SUFFIX)?;
-        for piece in snapshot.pieces() {
-            file.append(&piece.map_err(|error| self.lacks_history(&error))?)?;
-        }
-        file.finish()
-    }
-
-    fn create(&self, suffix: &str) -> Result<MeasuredFile, PartFailure> {
-        MeasuredFile::create(&*self.store, self.id, self.name(suffix))
     }
 }

@@ -7,10 +7,12 @@ mod status;
 mod store;
 
 pub use error::BackupError;
-pub use part::{Increment, Part, StoredFile};
+pub use part::{Gzip, Increment, Part, StoredFile};
 pub use schedule::{Archiving, Period, Retention, Schedule};
 pub use status::{BackupState, BackupStatus, Lineage, PartStatus, Restorability, RestoreRange};
-pub use store::{ARCHIVE, ArchiveStore, BackupStore, Listing, NewFile, RemoteError, id_of};
+pub use store::{
+    ARCHIVE, ArchiveStore, BackupStore, LinkStore, Listing, NewFile, RemoteError, id_of,
+};
 
 /// Name of the archive in the folder of a backup.
 pub const DOCUMENTS: &str = "documents.archive";

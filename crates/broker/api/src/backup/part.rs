@@ -7,12 +7,52 @@ use skep_protocol::PartitionId;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct StoredFile {
-    /// Its name in the folder of the backup.
+    /// Its name in the folder of the backup, or the prefix of the names of its chunks.
     pub name: String,
-    /// Its size, in bytes.
+    /// The size of its content, in bytes.
     pub bytes: u64,
     /// crc32c of its content, in hexadecimal.
     pub checksum: String,
+    /// Set if it is compressed, from format 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub gzip: Option<Gzip>,
+}
+
+/// How a compressed file is stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Gzip {
+    /// Its compressed size in bytes, including chunks that other backups share.
+    pub bytes: u64,
+    /// The number of chunks, if it is split. Each is a gzip file of its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub chunks: Option<u64>,
+}
+
+impl StoredFile {
+    /// Its size in the store, in bytes.
+    #[must_use]
+    pub fn stored_bytes(&self) -> u64 {
+        self.gzip.map_or(self.bytes, |it| it.bytes)
+    }
+
+    /// The number of its chunks, if it is split.
+    #[must_use]
+    pub fn chunks(&self) -> Option<u64> {
+        self.gzip?.chunks
+    }
+
+    /// The name of one of its chunks.
+    #[must_use]
+    pub fn chunk_name(&self, index: u64) -> String {
+        format!("{}.{index:08}.gz", self.name)
+    }
+
+    /// The names under which its content is stored, in order.
+    pub fn stored_names(&self) -> impl Iterator<Item = String> + Send + '_ {
+        let whole = self.chunks().is_none().then(|| self.name.clone());
+        whole.into_iter().chain((0..self.chunks().unwrap_or(0)).map(|it| self.chunk_name(it)))
+    }
 }
 
 /// One partition's part of a backup.
@@ -67,9 +107,11 @@ impl Part {
         self.snapshot.iter().chain([&self.log]).chain(&self.history)
     }
 
-    /// The size of its files, or of the log that it adds to its base, in bytes.
+    /// The stored size of its files, or of the log that it adds to its base, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u64 {
-        self.increment.as_ref().map_or_else(|| self.files().map(|it| it.bytes).sum(), |it| it.bytes)
+        self.increment
+            .as_ref()
+            .map_or_else(|| self.files().map(StoredFile::stored_bytes).sum(), |it| it.bytes)
     }
 }

@@ -80,6 +80,11 @@ pub trait BackupStore: Send + Sync + std::fmt::Debug {
         self.put(id, name, bytes).map(|()| true)
     }
 
+    /// Lets backups share files; `None` if it cannot.
+    fn links(&self) -> Option<&dyn LinkStore> {
+        None
+    }
+
     /// The files that belong to no single backup; `None` if it cannot hold any.
     fn archive(&self) -> Option<&dyn ArchiveStore> {
         None
@@ -104,6 +109,22 @@ pub trait BackupStore: Send + Sync + std::fmt::Debug {
         }
         Ok(Some(bytes))
     }
+}
+
+/// Hard links between the backups of a store. Every call may block.
+pub trait LinkStore {
+    /// Adds a file of backup `from` to backup `to` without storing it again, and replaces any of the same name. Deleting
+    /// or replacing it in one backup leaves it in the other.
+    ///
+    /// # Errors
+    /// `NotFound` when it does not exist; or the store cannot be written, or cannot link these files.
+    fn link(&self, from: BackupId, to: BackupId, name: &str) -> io::Result<()>;
+
+    /// Makes the links in the folder of this file durable.
+    ///
+    /// # Errors
+    /// When the store cannot be written.
+    fn sync_links(&self, id: BackupId, name: &str) -> io::Result<()>;
 }
 
 /// The folder of a store that holds the log archives.

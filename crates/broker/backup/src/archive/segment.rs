@@ -12,7 +12,7 @@ use skep_broker_api::{BackupStore, Lineage, Part};
 use skep_protocol::{EntryId, PartitionId};
 
 use crate::archive::{Archive, broken};
-use crate::format::{LogReader, Manifest, measure, part_folder};
+use crate::format::{LogReader, Manifest, measure, open_file, part_folder};
 
 /// The metadata of a segment, which its file name encodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -161,7 +161,7 @@ impl Archive<'_> {
 
 /// The entries of a part: those of its log file, then those of its segments.
 pub(crate) struct PartLog<'a> {
-    file: LogReader,
+    file: LogReader<'a>,
     rest: Option<(Archive<'a>, String, VecDeque<Segment>)>,
     next_index: u64,
     last_index: u64,
@@ -171,7 +171,7 @@ impl<'a> PartLog<'a> {
     pub(crate) fn open(
         store: &'a dyn BackupStore,
         manifest: &Manifest,
-        part: &Part,
+        part: &'a Part,
     ) -> io::Result<Self> {
         let mut rest = None;
         if part.increment.is_some() {
@@ -179,7 +179,7 @@ impl<'a> PartLog<'a> {
             let segments = archive.segments_of(part)?.into();
             rest = Some((archive, part_folder(part.partition_id), segments));
         }
-        let file = LogReader::new(store.open(manifest.full_backup_id(), &part.log.name)?)?;
+        let file = LogReader::new(open_file(store, manifest.full_backup_id(), &part.log)?)?;
         Ok(Self { file, rest, next_index: 0, last_index: part.entry_index })
     }
 

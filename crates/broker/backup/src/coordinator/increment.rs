@@ -163,7 +163,8 @@ async fn build(
     settings.check_base(&base)?;
     let mut manifest = archive.extend(&base, &cut)?;
     let added: u64 = manifest.partitions.iter().map(Part::bytes).sum();
-    let full: u64 = base.partitions.iter().map(Part::bytes).sum();
+    // Uncompressed, like the log: the limit bounds the time of a restore.
+    let full: u64 = base.partitions.iter().flat_map(Part::files).map(|it| it.bytes).sum();
     if added > full || has_long_chain(&manifest) {
         return Err(io::Error::other("the log since the last full backup is too long"));
     }

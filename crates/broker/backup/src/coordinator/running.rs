@@ -19,7 +19,7 @@ use crate::coordinator::documents::{self, Archive};
 use crate::coordinator::driver::DriverSettings;
 use crate::coordinator::failures::Failure;
 use crate::coordinator::increment::{Incremented, start_increment};
-use crate::format::{Archived, BackupRequest, Manifest, format_of, part_folder, violated_by_part};
+use crate::format::{Archived, BackupRequest, Manifest, format_of, missing_file, violated_by_part};
 use crate::ids::is_marker;
 use crate::limits;
 use crate::owner::ClusterFacts;
@@ -348,18 +348,9 @@ impl RunningBackup {
     }
 
     /// A missing file of a finished part, if any. A backup whose lease has expired can be deleted while it runs.
-    fn missing_file(&self, store: &dyn BackupStore) -> io::Result<Option<&str>> {
-        let listing = store.listing(Some(self.id))?;
-        for part in self.partitions.values().filter_map(|it| it.part.as_ref()) {
-            let folder = part_folder(part.partition_id);
-            let names = listing.files(self.id, &folder)?;
-            let mut files = part.files();
-            let is_stored = |path: &str| names.iter().any(|it| path == format!("{folder}/{it}"));
-            if let Some(file) = files.find(|it| !is_stored(&it.name)) {
-                return Ok(Some(&file.name));
-            }
-        }
-        Ok(None)
+    fn missing_file(&self, store: &dyn BackupStore) -> io::Result<Option<String>> {
+        let parts = self.partitions.values().filter_map(|it| it.part.as_ref());
+        missing_file(&*store.listing(Some(self.id))?, self.id, parts, false)
     }
 
     /// Handles the buffered responses. Returns whether a partition without a part is already at the checkpoint of a
@@ -499,7 +490,7 @@ mod tests {
 
     use super::*;
     use crate::folder_store::FolderStore;
-    use crate::format::{PART_SUFFIX, test_manifest};
+    use crate::format::{PART_SUFFIX, part_folder, test_manifest};
     use crate::owner::ClusterSource;
 
     /// Why a backup fails whose parts and cluster are those of a changed manifest.

@@ -8,7 +8,7 @@ use std::io::Read;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker_api::{BackupError, BackupId, Part, Restorability, StoredFile};
+use skep_broker_api::{BackupError, BackupId, MANIFEST, Part, Restorability, StoredFile};
 use skep_engine::checkpoint_order::{is_after, rank};
 use skep_env::watch;
 use tokio::time::{Instant, sleep};
@@ -17,7 +17,9 @@ use crate::archive::Archive;
 use crate::coordinator::catalog::Summary;
 use crate::coordinator::driver::DriverSettings;
 use crate::coordinator::handle::Backups;
-use crate::format::{Manifest, measure, missing_file, open_file, read_manifest, verify_measured};
+use crate::format::{
+    Manifest, measure, missing_file, open_file, read_error, read_manifest, verify_measured,
+};
 use crate::limits;
 use crate::owner::Owner;
 use crate::restore::archive_error;
@@ -258,13 +260,19 @@ impl Verifier {
 
     /// Verifies a file of a full backup, which may be large, at the allowed rate.
     async fn read(&self, id: BackupId, file: &StoredFile) -> Result<u64, BackupError> {
-        let (mut reader, mut measured) = (open_file(&*self.settings.store, id, file)?, (0, 0));
+        let store = &*self.settings.store;
+        let failed = |error| match store.get(id, MANIFEST) {
+            // A deletion removes the manifest first, and then the chunks that are not read yet.
+            Ok(None) => BackupError::NotFound { id },
+            _ => read_error(id, &error),
+        };
+        let (mut reader, mut measured) = (open_file(store, id, file).map_err(failed)?, (0, 0));
         loop {
             let piece = measure(
                 &mut reader.by_ref().take(limits::VERIFY_BYTES_PER_SECOND / 10),
                 measured.1,
             );
-            let (bytes, crc) = piece.map_err(|error| BackupError::store(&error))?;
+            let (bytes, crc) = piece.map_err(failed)?;
             if bytes == 0 {
                 return verify_measured(id, file, measured).map(|()| 0);
             }

@@ -3,11 +3,11 @@
 //! They are asserted before one is written. Its parts and its base come from the store, so they are checked first, and
 //! a violation there is an error. [`Manifest::decode`] demands less, because it reads the backups of every release.
 
-use skep_broker_api::{InvariantViolation, Part, check_invariants};
+use skep_broker_api::{InvariantViolation, Part, StoredFile, check_invariants};
 use skep_protocol::{FeatureLevel, PartitionId};
 
 use crate::format::manifest::FORMAT_VERSION;
-use crate::format::{FORMAT_OF_LEVEL_3, Manifest, format_of, part_folder};
+use crate::format::{FORMAT_OF_LEVEL_3, Manifest, chunk_folder, format_of, part_folder};
 
 /// The first rule that does not hold.
 fn first_violated(rules: &[(bool, &'static str)]) -> Option<&'static str> {
@@ -21,15 +21,15 @@ pub(crate) fn violated_by_part(
     checkpoint: u64,
     is_incremental: bool,
 ) -> Option<&'static str> {
-    let folder = format!("{}/", part_folder(partition));
+    let is_in_place = |file: &StoredFile| {
+        let folder = if file.chunks().is_some() { chunk_folder } else { part_folder };
+        file.name.starts_with(&format!("{}/", folder(partition)))
+    };
     first_violated(&[
         (part.partition_id == partition, "each part is in the place of its partition"),
         (part.checkpoint_id == checkpoint, "all parts belong to the backup's checkpoint"),
         (part.checkpoint_position > 0, "a part contains the record of its checkpoint"),
-        (
-            part.files().all(|it| it.name.starts_with(&folder)),
-            "a part has only files of its partition",
-        ),
+        (part.files().all(is_in_place), "a part has only files of its partition"),
         (
             part.increment.is_some() == is_incremental,
             "exactly the parts of an incremental backup have increments",

@@ -56,15 +56,15 @@ fn entry_crc(id: EntryId, batch: &[u8]) -> u32 {
 }
 
 /// Reads a log file from its beginning to its end.
-pub(crate) struct LogReader {
-    reader: Box<dyn Read + Send>,
+pub(crate) struct LogReader<'a> {
+    reader: Box<dyn Read + Send + 'a>,
     count: u64,
     ended: bool,
 }
 
-impl LogReader {
+impl<'a> LogReader<'a> {
     /// Reads the header.
-    pub(crate) fn new(mut reader: Box<dyn Read + Send>) -> io::Result<Self> {
+    pub(crate) fn new(mut reader: Box<dyn Read + Send + 'a>) -> io::Result<Self> {
         let mut magic = [0; 8];
         reader.read_exact(&mut magic)?;
         if &magic != MAGIC {

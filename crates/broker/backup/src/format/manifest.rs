@@ -1,21 +1,22 @@
 //! The manifest of a backup, as JSON. It is written last, and a backup without one is incomplete.
 
 use std::io;
-use std::io::Read;
 
 use serde::{Deserialize, Serialize};
 use skep_broker_api::{
-    BackupError, BackupId, BackupStore, DOCUMENTS, Lineage, Listing, MANIFEST, Part, Protection,
-    StoredFile,
+    BackupError, BackupId, BackupStore, Lineage, MANIFEST, Part, Protection, StoredFile,
 };
 use skep_protocol::{FeatureLevel, PartitionId};
-use skep_raft::limits::SNAPSHOT_PIECE_BYTES;
 
+use crate::format::content::checksum_text;
 use crate::format::request::BackupRequest;
 use crate::owner::Owner;
 
 /// The newest format that this release writes and reads.
-pub(crate) const FORMAT_VERSION: u32 = FORMAT_OF_LEVEL_5;
+pub(crate) const FORMAT_VERSION: u32 = FORMAT_COMPRESSED;
+
+/// It needs feature level 5 too.
+const FORMAT_COMPRESSED: u32 = 7;
 
 const FORMAT_OF_LEVEL_5: u32 = 6;
 
@@ -26,10 +27,12 @@ pub(crate) const FORMAT_OF_LEVEL_3: u32 = 4;
 const FORMAT_OF_LEVEL_2: u32 = 3;
 
 /// The lowest format that describes a backup, so that exactly the releases that can read its data restore it: 2 adds
-/// history, 3 the data of feature level 2, 4 lineages and increments, 5 the data of feature level 4, and 6 that of
-/// level 5.
+/// history, 3 the data of feature level 2, 4 lineages and increments, 5 the data of feature level 4, 6 that of
+/// level 5, and 7 compressed files.
 pub(crate) fn format_of(parts: &[Part], level: FeatureLevel) -> u32 {
-    if level >= FeatureLevel::V5 {
+    if parts.iter().flat_map(Part::files).any(|file| file.gzip.is_some()) {
+        FORMAT_COMPRESSED
+    } else if level >= FeatureLevel::V5 {
         FORMAT_OF_LEVEL_5
     } else if level >= FeatureLevel::V4 {
         FORMAT_OF_LEVEL_4
@@ -218,11 +221,6 @@ impl Manifest {
     }
 }
 
-/// A checksum in the manifest's notation.
-pub(crate) fn checksum_text(crc: u32) -> String {
-    format!("{crc:08x}")
-}
-
 /// Reads the manifest of a completed backup, without verifying its files.
 ///
 /// # Errors
@@ -252,84 +250,6 @@ pub fn read_manifest(store: &dyn BackupStore, id: BackupId) -> Result<Manifest, 
     Ok(manifest)
 }
 
-/// Checks a file of a backup against its size and checksum in the manifest.
-///
-/// # Errors
-/// When it is missing or corrupt, or the store fails.
-pub(crate) fn verify_file(
-    store: &dyn BackupStore,
-    id: BackupId,
-    file: &StoredFile,
-) -> Result<(), BackupError> {
-    let measured = measure(&mut *open_file(store, id, file)?, 0);
-    verify_measured(id, file, measured.map_err(|error| BackupError::store(&error))?)
-}
-
-/// Opens a file that a manifest names.
-pub(crate) fn open_file(
-    store: &dyn BackupStore,
-    id: BackupId,
-    file: &StoredFile,
-) -> Result<Box<dyn Read + Send>, BackupError> {
-    store.open(id, &file.name).map_err(|error| match error.kind() {
-        io::ErrorKind::NotFound => {
-            BackupError::Unusable { id, reason: format!("its file {} is missing", file.name) }
-        }
-        _ => BackupError::store(&error),
-    })
-}
-
-/// A file of a full backup that the store does not list.
-pub(crate) fn missing_file<'a>(
-    listing: &dyn Listing,
-    id: BackupId,
-    parts: impl IntoIterator<Item = &'a Part>,
-    has_documents: bool,
-) -> io::Result<Option<String>> {
-    let names = parts.into_iter().flat_map(Part::files).map(|it| it.name.as_str());
-    for path in names.chain(has_documents.then_some(DOCUMENTS)) {
-        let (folder, name) = path.split_once('/').unwrap_or(("", path));
-        if !listing.files(id, folder)?.iter().any(|it| it == name) {
-            return Ok(Some(path.to_owned()));
-        }
-    }
-    Ok(None)
-}
-
-/// Compares the result of [`measure`] with a manifest's entry.
-pub(crate) fn verify_measured(
-    id: BackupId,
-    file: &StoredFile,
-    (bytes, crc): (u64, u32),
-) -> Result<(), BackupError> {
-    let unusable = |reason: String| BackupError::Unusable { id, reason };
-    if bytes != file.bytes {
-        return Err(unusable(format!(
-            "its file {} has {bytes} bytes, but it was written with {}",
-            file.name, file.bytes
-        )));
-    }
-    if checksum_text(crc) != file.checksum {
-        return Err(unusable(format!("its file {} is damaged: checksum mismatch", file.name)));
-    }
-    Ok(())
-}
-
-/// The length and checksum of the remaining bytes. The checksum continues `crc`.
-pub(crate) fn measure(reader: &mut dyn Read, mut crc: u32) -> io::Result<(u64, u32)> {
-    let mut piece = vec![0; SNAPSHOT_PIECE_BYTES];
-    let mut bytes = 0;
-    loop {
-        match reader.read(&mut piece)? {
-            0 => return Ok((bytes, crc)),
-            length => {
-                bytes += length as u64;
-                crc = crc32c::crc32c_append(crc, &piece[..length]);
-            }
-        }
-    }
-}
-
 #[cfg(test)]
 pub(crate) mod tests {
     use std::sync::Arc;
@@ -344,6 +264,7 @@ pub(crate) mod tests {
             name: name.to_owned(),
             bytes: 3,
             checksum: checksum_text(crc32c::crc32c(b"log")),
+            gzip: None,
         };
         let part = |partition_id| Part {
             partition_id,
@@ -391,9 +312,9 @@ pub(crate) mod tests {
         assert!(
             Manifest::decode(7, changed.as_bytes()).unwrap_err().to_string().contains("checksum")
         );
-        let newer = text.replace("\"formatVersion\": 1", "\"formatVersion\": 7");
+        let newer = text.replace("\"formatVersion\": 1", "\"formatVersion\": 8");
         assert!(
-            Manifest::decode(7, newer.as_bytes()).unwrap_err().to_string().contains("has format 7")
+            Manifest::decode(7, newer.as_bytes()).unwrap_err().to_string().contains("has format 8")
         );
         for length in 0..text.len() {
             assert!(Manifest::decode(7, &text.as_bytes()[..length]).is_err(), "{length}");
@@ -408,6 +329,16 @@ pub(crate) mod tests {
         parts[0].history = Some(parts[0].log.clone());
         assert_eq!(format_of(&parts, FeatureLevel::V1), 2);
         assert_eq!(format_of(&parts, FeatureLevel::V2), 3);
+    }
+
+    #[test]
+    fn a_compressed_part_decides_the_format_if_the_coordinator_lags_behind_the_level() {
+        let mut parts = manifest(7).partitions;
+        assert_eq!(format_of(&parts, FeatureLevel::V5), 6);
+        parts[1].log.gzip = Some(skep_broker_api::Gzip { bytes: 2, chunks: None });
+        let format_version = format_of(&parts, FeatureLevel::V4);
+        assert_eq!(format_version, 7);
+        assert_eq!(Manifest { format_version, ..manifest(7) }.restored_level(), FeatureLevel::V5);
     }
 
     #[test]
@@ -448,19 +379,5 @@ pub(crate) mod tests {
         other.partitions[1].checkpoint_id = 6;
         let error = Manifest::decode(7, &other.encode().unwrap()).unwrap_err().to_string();
         assert!(error.contains("partition 2 belongs to checkpoint 6"), "{error}");
-    }
-
-    #[test]
-    fn files_are_compared_with_what_was_written() {
-        let store = FolderStore::new(Arc::new(MemoryDisk::new()), "/backups");
-        let file = manifest(7).partitions[0].log.clone();
-        let reason = |store: &FolderStore| verify_file(store, 7, &file).unwrap_err().to_string();
-        assert!(reason(&store).contains("is missing"));
-        store.put(7, &file.name, b"log").unwrap();
-        verify_file(&store, 7, &file).unwrap();
-        store.put(7, &file.name, b"lot").unwrap();
-        assert!(reason(&store).contains("checksum"));
-        store.put(7, &file.name, b"logs").unwrap();
-        assert!(reason(&store).contains("4 bytes"));
     }
 }

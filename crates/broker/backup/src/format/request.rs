@@ -5,7 +5,7 @@
 use std::io;
 
 use serde::{Deserialize, Serialize};
-use skep_broker_api::{BackupId, BackupStore, Lineage, Protection, REQUEST};
+use skep_broker_api::{BackupId, BackupStore, Lineage, MANIFEST, Protection, REQUEST};
 use skep_protocol::FeatureLevel;
 
 use crate::owner::ClusterFacts;
@@ -72,6 +72,20 @@ impl BackupRequest {
         // A copied backup may lack its request.
         Ok(!store.listing(Some(id))?.ids()?.contains(&id)
             && store.put_new(id, REQUEST, &serde_json::to_vec_pretty(self)?)?)
+    }
+
+    /// Removes what was written into a backup after its deletion. The retention would not, because a backup without a
+    /// request has no date and no owner.
+    pub(crate) fn remove_orphans(store: &dyn BackupStore, id: BackupId) {
+        let remove = || {
+            if store.get(id, REQUEST)?.is_none() && store.get(id, MANIFEST)?.is_none() {
+                store.delete(id, MANIFEST)?;
+            }
+            io::Result::Ok(())
+        };
+        if let Some(error) = remove().err().filter(|it| it.kind() != io::ErrorKind::NotFound) {
+            tracing::warn!(backup = id, %error, "cannot check for files of a deleted backup; delete it again if it is listed");
+        }
     }
 
     /// The backup that a partition writes its files into at this checkpoint, if any.

@@ -30,7 +30,7 @@ use skep_view::{
 use tokio::sync::oneshot;
 
 use crate::archive::PartLog;
-use crate::format::{BackupRequest, Manifest};
+use crate::format::{BackupRequest, Manifest, open_file, read_error};
 use crate::limits;
 use crate::restore::RestoreSettings;
 use crate::restore::retained_log::retain;
@@ -131,8 +131,7 @@ impl Target<'_> {
         let store = Store::new(tables, self.env.disk.clone(), folder.snapshots(partition));
         let id = self.manifest.full_backup_id();
         if let Some(file) = &part.snapshot {
-            let mut bytes =
-                self.store.open(id, &file.name).map_err(|it| BackupError::store(&it))?;
+            let mut bytes = open_file(self.store, id, file).map_err(|it| read_error(id, &it))?;
             let imported = store.receive_from(&mut *bytes).and_then(|()| store.install());
             imported.map_err(|error| self.unreadable(part, &error))?;
         }
@@ -179,7 +178,7 @@ impl Target<'_> {
         Ok(position)
     }
 
-    fn log(&self, part: &Part) -> Result<PartLog<'_>, BackupError> {
+    fn log<'a>(&'a self, part: &'a Part) -> Result<PartLog<'a>, BackupError> {
         PartLog::open(self.store, &self.manifest, part)
             .map_err(|error| self.unreadable(part, &error))
     }
@@ -236,29 +235,23 @@ impl Target<'_> {
     fn fill_view(&self, folder: &Path, part: &Part) -> Result<(), BackupError> {
         let history = part.history.as_ref().filter(|_| !self.settings.without_history);
         let Some(file) = history else { return Ok(()) };
-        let mut bytes = self
-            .store
-            .open(self.manifest.full_backup_id(), &file.name)
-            .map_err(|error| BackupError::store(&error))?;
+        let id = self.manifest.full_backup_id();
+        let mut bytes = open_file(self.store, id, file).map_err(|it| read_error(id, &it))?;
         let (disk, view) = (&self.env.disk, folder.join(VIEW_FOLDER));
-        let copied = disk.create_dir(&view).and_then(|()| {
-            let path = view.join(database_name(part.partition_id));
-            let target = disk.open(&path, OpenMode::CreateNew)?;
-            let mut piece = vec![0; SNAPSHOT_PIECE_BYTES];
-            let mut offset = 0;
-            loop {
-                match bytes.read(&mut piece)? {
-                    0 => break,
-                    length => {
-                        target.write_at(offset, &piece[..length])?;
-                        offset += length as u64;
-                    }
-                }
+        disk.create_dir(&view).map_err(BackupError::target)?;
+        let path = view.join(database_name(part.partition_id));
+        let target = disk.open(&path, OpenMode::CreateNew).map_err(BackupError::target)?;
+        let (mut piece, mut offset) = (Vec::with_capacity(SNAPSHOT_PIECE_BYTES), 0);
+        loop {
+            piece.clear();
+            let read = bytes.by_ref().take(SNAPSHOT_PIECE_BYTES as u64).read_to_end(&mut piece);
+            if read.map_err(|it| read_error(id, &it))? == 0 {
+                break;
             }
-            target.sync_data()?;
-            disk.sync_dir(&view)
-        });
-        copied.map_err(not_copied)
+            target.write_at(offset, &piece).map_err(BackupError::target)?;
+            offset += piece.len() as u64;
+        }
+        target.sync_data().and_then(|()| disk.sync_dir(&view)).map_err(BackupError::target)
     }
 
     /// Checks that an engine built from the store is at the position of the cut.

@@ -76,9 +76,10 @@ pub fn back_up_stopped(
     };
     let id = claim(store, &request, settings.backup_id)?;
     let write = || -> io::Result<Manifest> {
-        let parts =
-            replicas.iter().map(|it| it.write(store, id, checkpoint, request.created_at_ms));
-        let partitions = parts.collect::<io::Result<_>>()?;
+        let parts = replicas
+            .iter()
+            .map(|it| it.write(store, &folders.cluster, id, checkpoint, request.created_at_ms));
+        let partitions: Vec<_> = parts.collect::<io::Result<_>>()?;
         let documents = match settings.documents.as_ref().or(folders.documents.as_ref()) {
             // Nothing is deleted in a stopped cluster, so the hold is not placed.
             Some(it) => write_documents(store, id, &Hold::new(it.clone(), 0), &|| false)
@@ -86,7 +87,7 @@ pub fn back_up_stopped(
             None => None,
         };
         let manifest = Manifest {
-            format_version: format_of(&[], folders.cluster.level).max(FORMAT_OF_LEVEL_3),
+            format_version: format_of(&partitions, folders.cluster.level).max(FORMAT_OF_LEVEL_3),
             backup_id: id,
             cluster_id: owner.cluster_id.clone(),
             skep_version: request.skep_version.clone(),
@@ -129,6 +130,7 @@ pub fn back_up_stopped(
                 // The caller reports the cause either way.
                 drop(request.write(store, id));
             }
+            BackupRequest::remove_orphans(store, id);
             Err(BackupError::Unavailable { reason: format!("backup {id} failed: {error}") })
         }
     }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use skep_broker_api::{BackupError, BackupId, BackupStore, Part};
 use skep_engine::{Engine, Settings};
 use skep_feed::{Entry, Place};
-use skep_partition::{Store, accepted_entries};
+use skep_partition::{PartFailure, Store, accepted_entries};
 use skep_protocol::{
     Caller, CheckpointIntent, CheckpointRecord, EntryId, FeatureLevel, NO_KEY, PartitionId,
     Payload, Record, RecordType, codec,
@@ -17,7 +17,8 @@ use skep_storage::snapshot;
 use skep_view::{Snapshot, VIEW_FOLDER, database_name, stopped_snapshot};
 
 use crate::format::log_file;
-use crate::format::{MeasuredFile, part_folder};
+use crate::format::{MeasuredFile, PartFiles};
+use crate::owner::ClusterFacts;
 use crate::stopped::StoppedSettings;
 use crate::stopped::folder::{Folder, Folders};
 
@@ -166,18 +167,18 @@ impl Replica {
     pub(super) fn write(
         &self,
         store: &dyn BackupStore,
+        cluster: &ClusterFacts,
         id: BackupId,
         checkpoint: u64,
         now_ms: i64,
     ) -> io::Result<Part> {
-        let create = |suffix: &str| {
-            let name = format!("{}/node-{}.{suffix}", part_folder(self.partition), self.node_id);
-            MeasuredFile::create(store, id, name).map_err(io::Error::other)
-        };
+        let (partition, node_id) = (self.partition, self.node_id);
+        let files = PartFiles { store, cluster, id, checkpoint, partition, node_id };
+        let create = |suffix: &str| files.create(suffix).map_err(io::Error::other);
         let append =
             |file: &mut MeasuredFile, bytes: &[u8]| file.append(bytes).map_err(io::Error::other);
         let finish = |file: MeasuredFile| file.finish().map_err(io::Error::other);
-        let (mut log, mut count) = (create("log")?, 1);
+        let (mut log, mut count) = (create(".log")?, 1);
         append(&mut log, &log_file::header())?;
         walk(&self.log, self.start, |Entry { term, index, batch, .. }| {
             count += 1;
@@ -190,17 +191,14 @@ impl Replica {
         let log = finish(log)?;
         let view = self.state.tables.view().map_err(io::Error::other)?;
         let snapshot = view.meta().map_err(io::Error::other)?.map(|meta| {
-            let mut file = create("snapshot")?;
+            let mut file = create(".snapshot")?;
             snapshot::export(&*view, &meta, &mut |bytes| append(&mut file, bytes))
                 .map_err(io::Error::other)?;
             finish(file)
         });
         let history = self.history.as_ref().map(|(snapshot, _)| {
-            let mut file = create("sqlite")?;
-            snapshot
-                .pieces()
-                .try_for_each(|piece| append(&mut file, &piece.map_err(io::Error::other)?))?;
-            finish(file)
+            let pieces = snapshot.pieces().map(|it| it.map_err(PartFailure::new));
+            files.write_history(snapshot.bytes(), pieces).map_err(io::Error::other)
         });
         Ok(Part {
             partition_id: self.partition,

@@ -1,5 +1,6 @@
 //! Incremental backups, restore points, and backups of a stopped folder.
 
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::Duration;
 
@@ -129,6 +130,32 @@ async fn an_incremental_backup_is_small_and_restores_with_its_history() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_full_backup_shares_its_history_and_a_copy_of_its_directory_restores() {
+    let site = Site::new();
+    let broker = site.start("data", None).await;
+    mixed_work(&broker).await;
+    work(&broker, 200).await;
+    let expected = everything(&broker).await;
+    assert_eq!((back_up(&broker, 1).await, back_up(&broker, 2).await), (None, None));
+    let second = site.path("backups/2");
+    assert!(bytes(&second) * 2 < bytes(&site.path("data/view")));
+    assert!(files(&second).iter().any(|it| it.metadata().unwrap().nlink() == 2));
+    broker.backups().unwrap().delete(1).await.unwrap();
+    let copy = Site::new();
+    for file in files(&second) {
+        let target = copy.folder.path().join(file.strip_prefix(site.folder.path()).unwrap());
+        std::fs::create_dir_all(target.parent().unwrap()).unwrap();
+        std::fs::copy(file, target).unwrap();
+    }
+    broker.backups().unwrap().delete(2).await.unwrap();
+    broker.shutdown().await;
+    assert_eq!(files(&site.path("backups")), [] as [PathBuf; 0]);
+    let restored = copy.restored(2).await;
+    assert_eq!(everything(&restored).await, expected);
+    restored.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_backup_builds_on_a_missing_or_damaged_file() {
     let site = Site::new();
     let broker = site.start("data", Some(false)).await;
@@ -146,7 +173,7 @@ async fn no_backup_builds_on_a_missing_or_damaged_file() {
             .increment
             .unwrap();
         let path = match damage {
-            "flipped base" => site.path("backups/14/partition-1/node-0.sqlite"),
+            "flipped base" => site.path("backups/14/partition-1-history/node-0.sqlite.00000000.gz"),
             _ => files(&site.path("backups").join(ARCHIVE))
                 .into_iter()
                 .find(|it| it.ends_with(&segment.last_segment))

@@ -66,11 +66,14 @@ async fn a_damaged_or_missing_file_is_refused_and_nothing_is_left_behind() {
         .into_iter()
         .filter(|path| {
             let name = path.file_name().unwrap().to_str().unwrap();
-            name == "manifest.json" || name.ends_with(".log") || name.ends_with(".snapshot")
+            name == "manifest.json" || name.ends_with(".log.gz") || name.ends_with(".snapshot.gz")
         })
         .collect();
     assert!(needed.len() > PARTITIONS as usize, "{needed:?}");
-    assert!(needed.iter().any(|path| path.to_str().unwrap().ends_with(".snapshot")), "{needed:?}");
+    assert!(
+        needed.iter().any(|path| path.to_str().unwrap().ends_with(".snapshot.gz")),
+        "{needed:?}"
+    );
     for path in &needed {
         let length = disk.open(path, OpenMode::Read).unwrap().len_bytes().unwrap();
         for at in [0, length / 2, length - 1] {

@@ -71,10 +71,11 @@ fn unpack(fixture: &str, backups: &Path) -> FolderStore {
     FolderStore::new(Arc::new(OsDisk), backups)
 }
 
-/// 7789150c wrote `format4.txt` with the id 4, and 0.1.4 `format5.txt` with the id 5: six instances in two partitions.
+/// 7789150c wrote `format4.txt` with the id 4, 0.1.4 `format5.txt` with the id 5, and 41fe95fe `format6.txt` with the id
+/// 6: six instances in two partitions.
 #[tokio::test]
-async fn a_backup_of_format_4_or_5_restores_and_the_next_has_format_6() {
-    for format in [4, 5] {
+async fn a_backup_of_format_4_to_6_restores_and_the_next_has_format_7() {
+    for format in [4, 5, 6] {
         restore_and_back_up(format).await;
     }
 }
@@ -88,10 +89,15 @@ async fn restore_and_back_up(format: u32) {
 
     let broker = start(&data, backups).await;
     assert_eq!(found(&broker, "process-instances").await.len(), 6);
-    broker.backups().unwrap().take(6).await.unwrap();
-    assert_eq!(completed(&broker, 6).await.state, BackupState::Completed);
-    assert_eq!(read_manifest(&store, 6).unwrap().format_version, 6);
+    broker.backups().unwrap().take(7).await.unwrap();
+    assert_eq!(completed(&broker, 7).await.state, BackupState::Completed);
+    assert_eq!(read_manifest(&store, 7).unwrap().format_version, 7);
+    assert_eq!(broker.backups().unwrap().list().await.unwrap().len(), 2);
+    broker.backups().unwrap().delete(format.into()).await.unwrap();
     broker.shutdown().await;
+    assert_eq!(store.list().unwrap(), [7]);
+    let again = restore(&store, &settings(7, backups.join("again")), &Environment::system()).await;
+    assert_eq!(again.unwrap().histories.values().map(|it| it.instances).sum::<u64>(), 6);
 }
 
 /// `format3.txt` is a backup that 393a4a5c wrote with the id `u64::MAX`: six instances in two partitions,

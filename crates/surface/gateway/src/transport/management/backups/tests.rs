@@ -8,7 +8,8 @@ use crate::transport::management::tests::{Fixture, call, fixture};
 const NAMES: [&str; 3] = ["backups", "backupRuntime", "backup-runtime"];
 
 fn backup() -> BackupStatus {
-    let file = |bytes| StoredFile { name: "log".to_owned(), bytes, checksum: String::new() };
+    let file =
+        |bytes| StoredFile { name: "log".to_owned(), bytes, checksum: String::new(), gzip: None };
     let part = Part {
         partition_id: 1,
         node_id: 2,
