@@ -6,13 +6,13 @@ use serde_json::{Value, json};
 use skep_client::proto::CancelProcessInstanceRequest;
 
 use crate::backup::cluster::{Cluster, NODES, Port, get};
-use crate::backup::s3::{IS_DOWN, SECRET_KEY, SENT_BYTES, agent};
+use crate::backup::s3::{IS_DOWN, S3, SECRET_KEY, SENT_BYTES, agent};
 use crate::backup::{INSTANCES, backup, complete, instances, until, with_client};
 
 const CONTINUOUS: &str = "--backup-continuous --backup-checkpoint-interval 1s --backup-retention 2";
 
-pub(crate) fn run(cluster: &mut Cluster) {
-    one_percent_of_change_uploads_under_ten_percent(cluster);
+pub(crate) fn run(cluster: &mut Cluster, s3: &S3) {
+    one_percent_of_change_uploads_under_ten_percent(cluster, s3);
     a_restore_point_survives_failures(cluster);
 }
 
@@ -36,12 +36,15 @@ fn scattered(count: usize) -> Vec<i64> {
     items.iter().step_by(items.len() / count).take(count).map(key).collect()
 }
 
-fn one_percent_of_change_uploads_under_ten_percent(cluster: &mut Cluster) {
+fn one_percent_of_change_uploads_under_ten_percent(cluster: &mut Cluster, s3: &S3) {
     cluster.start_all("--backup-incremental", [SECRET_KEY; 3]);
     let (first, _) = upload(cluster, 0);
-    let parts = first["details"].as_array().unwrap().iter();
-    // Without the log that was archived before it, and without request headers.
-    let full: u64 = parts.map(|part| part["bytes"].as_u64().unwrap()).sum();
+    let manifest = s3.read(&format!("prod/{}/manifest.json", first["backupId"]));
+    let manifest: Value = serde_json::from_slice(&manifest).unwrap();
+    let parts = manifest["partitions"].as_array().unwrap().iter();
+    // Uncompressed like the archive, without the log that was archived before it, and without request headers.
+    let sizes = parts.flat_map(|part| ["snapshot", "log", "history"].map(|it| &part[it]["bytes"]));
+    let full: u64 = sizes.filter_map(Value::as_u64).sum();
     let before = SENT_BYTES.load(Ordering::Relaxed);
     let keys = scattered(INSTANCES as usize / 100);
     with_client(async |client| {

@@ -77,7 +77,7 @@ fn back_up_and_restore(cluster: &mut Cluster, s3: &S3) {
     the_first_backup_restores_with_its_history(cluster);
     a_copy_through_a_folder_restores(cluster, s3);
     the_schedule_survives_the_loss_of_its_leader(cluster);
-    continuous::run(cluster);
+    continuous::run(cluster, s3);
 }
 
 fn backup(command: &str, node: u16) -> String {

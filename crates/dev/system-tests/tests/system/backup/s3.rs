@@ -14,7 +14,7 @@ pub(crate) const ACCESS_KEY: &str = "test-access-key";
 pub(crate) const SECRET_KEY: &str = "test-secret-key";
 
 /// While uploads are interrupted, a connection breaks after this many bytes: metadata passes, and a history does not.
-const INTERRUPT_AFTER_BYTES: usize = 200_000;
+const INTERRUPT_AFTER_BYTES: usize = 50_000;
 
 /// Bytes that clients have sent to the server, with all request headers.
 pub(crate) static SENT_BYTES: AtomicU64 = AtomicU64::new(0);
