@@ -287,3 +287,23 @@ pub(crate) const WRITE_STALL_US_MAX: u64 = 2_000_000;
 /// Journal that a broker retains for replicas that are absent or slow, in multiples of the log between two checkpoints:
 /// 1 GiB. A longer log takes more time to replay than a snapshot and the missed history take to transfer.
 pub(crate) const RETAINED_CHECKPOINTS_MAX: u64 = 32;
+
+/// Time in which the view should write a window of batch operation steps, in microseconds. A search waits about as long
+/// behind it.
+pub(crate) const BATCH_WINDOW_TARGET_US: u64 = 150_000;
+
+/// Steps in the first and smallest window: a view that is slow for other reasons still lets operations advance.
+pub(crate) const BATCH_WINDOW_STEPS_MIN: u64 = 5;
+
+/// Steps in the largest window. It bounds the lag when steps suddenly become expensive, and is worth a transaction.
+pub(crate) const BATCH_WINDOW_STEPS_MAX: u64 = 200;
+
+/// Age from which a window has the smallest size again, in microseconds: its steps were too sparse to measure their cost,
+/// or belong to another operation.
+pub(crate) const BATCH_WINDOW_AGE_US_MAX: u64 = 1_000_000;
+
+/// How long a window waits for the view, in microseconds. A view that hangs must not stop deletions, which free its disk.
+pub(crate) const BATCH_WINDOW_WAIT_US_MAX: u64 = 2_000_000;
+
+/// How often the view is polled meanwhile, in milliseconds: a small part of the time that it needs for a window.
+pub(crate) const BATCH_WINDOW_POLL_MS: u64 = 2;

@@ -401,6 +401,7 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
     })?;
     setup.member.feeds.get_or_init(|| feeds.status());
     let (features, protection) = (parts.data.features.clone(), parts.data.protection.clone());
+    let view = parts.config.view.clone();
     let partition = Partition::new(PartitionParts {
         id,
         clock: parts.clock.clone(),
@@ -425,6 +426,9 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
             protection.learn(Protection::Authentication);
         }),
         disk_budget: Box::new(move |pending| space.budget(pending)),
+        view_has_written: Box::new(move |position| {
+            view.as_ref().is_none_or(|view| view.catch_up(id, position))
+        }),
     })?;
     partition.run().await;
     drop(attached);

@@ -46,6 +46,11 @@ impl DueQueue {
         self.commands.make_contiguous().sort_by_key(|(flow, _)| debt(flow));
     }
 
+    /// Skips commands in this pass.
+    pub(super) fn retain(&mut self, keeps: impl Fn(&Command) -> bool) {
+        self.commands.retain(|(_, command)| keeps(command));
+    }
+
     pub(super) fn pop(&mut self) -> Option<Command> {
         let (flow, command) = self.commands.pop_front()?;
         self.current = Some(flow);

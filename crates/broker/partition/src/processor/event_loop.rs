@@ -15,6 +15,7 @@ use crate::handle::{ControlMessage, Inspector};
 use crate::jobs::{ResultSender, StreamSlot};
 use crate::limits;
 use crate::metrics::PartitionMetrics;
+use crate::processor::batch_window::BatchWindow;
 use crate::processor::batching::Batching;
 use crate::processor::captures::Captures;
 use crate::processor::checkpoint::Checkpoints;
@@ -109,6 +110,7 @@ pub struct Partition<E, R> {
     pub(super) nothing_due_at_ms: Option<i64>,
     pub(super) batching: Batching,
     pub(super) pacing: Pacing,
+    pub(super) batch_window: BatchWindow,
     pub(super) contention: CpuContention,
     /// A recent reading of this thread's CPU time, and the monotonic time of it; microseconds.
     pub(super) thread_time: (u64, u64),
@@ -195,6 +197,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             nothing_due_at_ms: None,
             batching: Batching::Off,
             pacing: Pacing::default(),
+            batch_window: BatchWindow::default(),
             contention: CpuContention::default(),
             thread_time: (0, 0),
             streams_with_credit: Vec::new(),
@@ -299,8 +302,11 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             // Raft runs on this thread too.
             tokio::task::yield_now().await;
         } else {
-            // A partition in a batching delay or a write stall is not idle: requests and due work may be waiting.
-            if delay.is_none() && self.write_stall.requests.is_empty() {
+            // A partition in a batching delay, or that waits for its view, is not idle: requests and due work may be waiting.
+            if delay.is_none()
+                && self.write_stall.requests.is_empty()
+                && self.batch_window.is_open()
+            {
                 self.answer_quiesce();
             }
             self.answer_inspections();
@@ -315,6 +321,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         self.answer_readers();
         self.watch_space();
         self.advance_write_stall();
+        self.advance_batch_window();
         self.publish_distributions();
         self.return_misrouted();
     }
@@ -467,6 +474,9 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         if self.is_space_low() || self.stalled.is_some() {
             // Work may be due but not admitted, so poll at a fixed interval.
             wait_ms = DISK_FULL_PROBE_MS;
+        }
+        if !self.batch_window.is_open() && self.stalled.is_none() {
+            wait_ms = wait_ms.min(limits::BATCH_WINDOW_POLL_MS);
         }
         let (inbox, timeout) = (self.parts.inbox.clone(), Duration::from_millis(wait_ms));
         if let Some(delay) = batching_delay {

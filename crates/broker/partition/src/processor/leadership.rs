@@ -7,6 +7,7 @@ use skep_raft::Replication;
 use crate::handle::ClientRequest;
 use crate::jobs::CommandResult;
 use crate::metrics::seconds;
+use crate::processor::batch_window::BatchWindow;
 use crate::processor::event_loop::{Partition, PendingResponse};
 use crate::state::StateMachine;
 
@@ -101,6 +102,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         }
         self.commands.clear();
         self.due.clear();
+        self.batch_window = BatchWindow::default();
     }
 
     /// Returns requests to their callers for rerouting: all of them on a follower, and the heavy ones during a

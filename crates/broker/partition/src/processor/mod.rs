@@ -3,6 +3,7 @@
 //! A partition runs on one thread. [`Partition::run`] is the event loop: it handles Raft events, processes a round of
 //! commands, proposes its records, and releases the effects of committed rounds.
 
+mod batch_window;
 mod batching;
 mod captures;
 mod checkpoint;

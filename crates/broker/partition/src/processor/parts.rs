@@ -58,4 +58,7 @@ pub struct PartitionParts<E, R> {
     pub on_protected_state: Box<dyn Fn() + Send>,
     /// Returns the disk budget, given the bytes that this replica has yet to write.
     pub disk_budget: Box<dyn FnMut(PendingBytes) -> DiskBudget + Send>,
+    /// Asks this replica's view to write the log up to a position, and returns whether it has. True also if there is no view
+    /// that reads the log.
+    pub view_has_written: Box<dyn Fn(u64) -> bool + Send>,
 }

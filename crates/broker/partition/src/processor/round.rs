@@ -14,8 +14,8 @@ use crate::metrics::{metric_value, seconds};
 use crate::processor::event_loop::{
     Partition, PendingResponse, ProcessedRequest, Round, SLOTS_SWEEP_MIN, Step,
 };
-use crate::processor::pacing;
 use crate::processor::scheduler::Refused;
+use crate::processor::{batch_window, pacing};
 use crate::state::StateMachine;
 
 impl<E: StateMachine, R: Replication> Partition<E, R> {
@@ -57,7 +57,10 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         let effects_before = round.effects.len();
         let mut due = self.engine.due(now_ms, &mut round.effects);
         // The engine lists the commands that are not admitted again next time.
-        due.retain(|command| self.disk_budget.admits.allows(&command.payload));
+        due.retain(|command| {
+            self.disk_budget.admits.allows(&command.payload)
+                && (self.batch_window.is_open() || !batch_window::is_step(command))
+        });
         self.due.refill(due, &|command| self.engine.subject_of(command));
         if self.due.is_empty() && round.effects.len() == effects_before {
             self.nothing_due_at_ms = Some(now_ms);
@@ -138,7 +141,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             }
             if has_due && let Some(due) = self.due.pop() {
                 round.due_commands += 1;
-                self.process(due, None, now_ms, round);
+                self.process_due(due, now_ms, round);
                 // The engine lists a backlog in small parts, and it has to keep up with many clients.
                 if round.due_commands < due_max && !self.scheduler.is_empty() {
                     self.poll_due_work(now_ms, round);
@@ -157,8 +160,16 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
                 self.process(command, None, now_ms, round);
             }
             if let Some(due) = self.due.pop() {
-                self.process(due, None, now_ms, round);
+                self.process_due(due, now_ms, round);
             }
+        }
+    }
+
+    fn process_due(&mut self, command: Command, now_ms: i64, round: &mut Round) {
+        let is_step = batch_window::is_step(&command);
+        self.process(command, None, now_ms, round);
+        if is_step {
+            self.count_batch_step(round.at_us);
         }
     }
 

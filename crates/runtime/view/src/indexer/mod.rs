@@ -316,6 +316,8 @@ impl<'a> Indexer<'a> {
             && !(is_large && self.is_space_tight)
             // A search waits for deferred rows, and none is written while an index is built.
             && self.maintenance.is_indexed()
+            // The items of a batch operation may cost far more than their rows.
+            && self.batch.batch_items.is_empty()
             && self.partition.defer(self.place.position);
         ((is_late || is_large) && !self.is_deferred)
             || self.batch.bytes > BYTES_WAITING_MAX

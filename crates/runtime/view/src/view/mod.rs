@@ -195,6 +195,20 @@ impl View {
         partition.unread_bytes(committed).is_some_and(|bytes| bytes > share)
     }
 
+    /// Has the view of a partition write its log up to a committed position without the usual pause. Returns true when
+    /// there is nothing to wait for: it has done so, or is not applying the log at all.
+    #[must_use]
+    pub fn catch_up(&self, number: PartitionId, position: u64) -> bool {
+        let partitions = self.0.partitions.lock();
+        let Some(PartitionState::Open(partition)) = partitions.get(&number) else { return true };
+        let is_behind =
+            matches!(partition.report().phase, Phase::Searchable(has) if has < position);
+        if is_behind {
+            partition.want(position);
+        }
+        !is_behind
+    }
+
     pub(crate) fn replenish_ballast(&self) {
         self.0.ballast.iter().for_each(|ballast| ballast.replenish(self.free_bytes()));
     }

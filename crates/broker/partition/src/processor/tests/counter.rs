@@ -11,8 +11,9 @@ use skep_engine::{
 };
 use skep_env::Clock;
 use skep_protocol::{
-    Caller, Command, JobIntent, JobRecord, MessageIntent, NO_KEY, Payload, Record, RecordType,
-    VariableIntent, VariableRecord,
+    BatchOperationExecutionIntent as Execution, Caller, Command, JobIntent, JobRecord,
+    MessageIntent, MessageRecord, NO_KEY, Payload, Record, RecordType, VariableIntent,
+    VariableRecord,
 };
 
 use crate::processor::tests::group::Look;
@@ -35,6 +36,12 @@ pub(super) const HEAVY: &str = "heavy";
 
 /// Name of messages while which others have the processor for as long.
 pub(super) const HELD_UP: &str = "held up";
+
+/// Name of a message that starts a batch operation. It counts as the first of its steps.
+pub(super) const STEP: &str = "step";
+
+/// Steps of that operation.
+pub(super) const STEPS: u64 = 1_000;
 
 /// Scopes that get the variables of a message, if it has any.
 pub(super) const SCOPES: usize = 100;
@@ -145,7 +152,13 @@ impl StateMachine for Counter {
         now_ms: i64,
         outcome: &mut Outcome,
     ) {
-        let Payload::Message(_, value) = command.payload else { return };
+        let value = match command.payload {
+            Payload::Message(_, value) => value,
+            Payload::BatchOperationExecution(..) => {
+                MessageRecord { name: STEP.to_owned(), ..MessageRecord::default() }
+            }
+            _ => return,
+        };
         if let Some(time) = &self.time {
             time.take(&value.name);
         }
@@ -211,11 +224,12 @@ impl StateMachine for Counter {
     }
 
     fn due(&mut self, _: i64, _: &mut Vec<Effect>) -> Vec<Command> {
-        Vec::new()
+        let step = Payload::BatchOperationExecution(Execution::Execute, Default::default());
+        Vec::from_iter(self.next_due_ms().map(|_| Command::new(NO_KEY, step)))
     }
 
     fn next_due_ms(&mut self) -> Option<i64> {
-        None
+        self.counts.get(STEP).filter(|count| **count < STEPS).map(|_| 0)
     }
 
     fn last_position(&self) -> Processed {

@@ -65,9 +65,11 @@ pub(super) struct Node {
     pub(super) inbox: Arc<Inbox>,
     pub(super) limiter: Arc<RequestLimiter>,
     pub(super) budget: Arc<Mutex<DiskBudget>>,
+    /// Its view writes nothing.
+    pub(super) view_hangs: Arc<Mutex<bool>>,
     sent: Arc<Sent>,
     /// The engine's counts and position, as of the last look.
-    state: Arc<Mutex<Look>>,
+    pub(super) state: Arc<Mutex<Look>>,
     running: JoinHandle<()>,
 }
 
@@ -431,6 +433,8 @@ async fn start_node(start: Start) -> Node {
         (store.clone(), store.clone(), store.clone(), Arc::clone(&state));
     let budget = Arc::<Mutex<DiskBudget>>::default();
     let shared_budget = budget.clone();
+    let view_hangs = Arc::<Mutex<bool>>::default();
+    let hangs = view_hangs.clone();
     let parts = PartitionParts {
         id: 1,
         clock,
@@ -461,6 +465,7 @@ async fn start_node(start: Start) -> Node {
         first_command: None,
         on_protected_state: Box::new(|| {}),
         disk_budget: Box::new(move |_| shared_budget.lock().clone()),
+        view_has_written: Box::new(move |_| !*hangs.lock()),
     };
     let partition = Partition::new(parts).unwrap();
     let watched = replica.clone();
@@ -478,6 +483,7 @@ async fn start_node(start: Start) -> Node {
         inbox,
         limiter,
         budget,
+        view_hangs,
         sent,
         state,
         running,

@@ -1,5 +1,6 @@
 //! The stream processor with an engine that only counts: alone, and as a group of replicas.
 
+mod batch_window;
 mod batching;
 mod clock;
 mod counter;

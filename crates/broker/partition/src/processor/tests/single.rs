@@ -108,6 +108,7 @@ impl Bench {
             first_command: None,
             on_protected_state: Box::new(|| {}),
             disk_budget: Box::new(|_| DiskBudget::default()),
+            view_has_written: Box::new(|_| true),
         };
         let running = tokio::task::spawn_local(Partition::new(parts).unwrap().run());
         Self { inbox, limiter, status, replication, sent, store, fails, running }
