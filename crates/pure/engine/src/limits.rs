@@ -165,8 +165,15 @@ pub(crate) const DECODED_CACHED_BYTES: usize = DOCUMENT_BYTES_MAX;
 /// Items of an operation on many instances that have their turn in one command.
 pub const BATCH_ITEMS_MAX: usize = 10;
 
-/// Items that one operation on many instances has at most.
+/// Items of a batch operation that one command adds or removes: they are one record, and a row each.
 pub const BATCH_OPERATION_ITEMS_MAX: usize = 100_000;
+
+/// Time without a further page after which a selection is canceled, in milliseconds. Its gateway is gone by then, even if
+/// that page needed a scan and a leader change.
+pub const BATCH_SELECTION_TIMEOUT_MS: i64 = 5 * 60 * 1_000;
+
+/// Items of a forgotten batch operation that one command removes from the state: about a millisecond.
+pub(crate) const BATCH_ITEMS_DISCARDED_MAX: usize = 1_000;
 
 /// Elements that one modification activates, moved ones included. They begin in one command, with at least two records
 /// each.
@@ -183,6 +190,11 @@ pub const SUSPENDED_ELEMENTS_MAX: usize = 10_000;
 
 /// Operations on many instances that are remembered with their outcomes when they have ended.
 pub const BATCH_OPERATIONS_KEPT_MAX: usize = 100;
+
+/// Items of later ended operations from which one is forgotten sooner. Operations below feature level 5 cannot reach it,
+/// so replicas of earlier releases forget the same ones.
+pub(crate) const BATCH_ITEMS_KEPT_MAX: usize =
+    BATCH_OPERATIONS_KEPT_MAX * BATCH_OPERATION_ITEMS_MAX;
 
 /// Messages that one command expires.
 pub const MESSAGE_EXPIRY_BATCH_MAX: usize = 200;

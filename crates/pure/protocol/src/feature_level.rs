@@ -6,11 +6,11 @@ use std::fmt;
 
 use crate::access::is_revocable;
 use crate::{
-    BatchOperationType, Command, CommandDistributionIntent, DEFAULT_TENANT, HistoryDeletionIntent,
-    IdentityIntent, JobPermitIntent, MessageIntent, MessageStartEventSubscriptionIntent,
-    MessageSubscriptionIntent, Payload, ProcessInstanceBatchIntent,
-    ProcessMessageSubscriptionIntent, Rejection, RejectionType, TimerIntent, identity_payload,
-    tenant_or_default,
+    BatchOperationCreationIntent, BatchOperationExecutionIntent, BatchOperationType, Command,
+    CommandDistributionIntent, DEFAULT_TENANT, HistoryDeletionIntent, IdentityIntent,
+    JobPermitIntent, MessageIntent, MessageStartEventSubscriptionIntent, MessageSubscriptionIntent,
+    Payload, ProcessInstanceBatchIntent, ProcessMessageSubscriptionIntent, Rejection,
+    RejectionType, TimerIntent, identity_payload, tenant_or_default,
 };
 
 /// A set of record types and features. Each level includes the ones below it.
@@ -30,7 +30,7 @@ impl FeatureLevel {
     /// repeat, two BPMN constructs, imports that wait for their resumption, job limits by priority and expression, and log
     /// entries that refer to repeated values.
     pub const V4: Self = Self(4);
-    /// Retention that is replicated in the log.
+    /// Retention that is replicated in the log, and batch operations of any size.
     pub const V5: Self = Self(5);
     /// The highest level that this release supports.
     pub const LATEST: Self = Self::V5;
@@ -154,6 +154,9 @@ impl Feature {
 
     /// RETENTION records. Below it, each view expires its history by its own settings and clock.
     pub const RETENTION: Self = Self { name: "replicated retention", level: FeatureLevel::V5 };
+    /// BATCH_OPERATION_CREATION APPEND and START. Below it, all items of an operation are in one command.
+    pub const PAGED_SELECTION: Self =
+        Self { name: "a batch operation that is selected in pages", level: FeatureLevel::V5 };
 
     /// A feature of level 2.
     #[must_use]
@@ -197,6 +200,7 @@ impl Payload {
     /// The feature that introduced this value type and intent; `None` if level 1 has them.
     #[must_use]
     pub fn feature(&self) -> Option<Feature> {
+        use BatchOperationCreationIntent::{Create, Created};
         use ProcessMessageSubscriptionIntent::{ConfirmMigration, MigrationConfirmed};
         match self {
             Self::Tenant(IdentityIntent::RemoveEntity | IdentityIntent::EntityRemoved, it)
@@ -243,6 +247,14 @@ impl Payload {
             Self::Deployment(_, it) if it.import.is_some() => Some(Feature::IMPORT),
             Self::Purge(..) => Some(Feature::PURGE),
             Self::Retention(..) => Some(Feature::RETENTION),
+            Self::BatchOperationCreation(intent, it)
+                if it.is_selecting || !matches!(intent, Create | Created) =>
+            {
+                Some(Feature::PAGED_SELECTION)
+            }
+            Self::BatchOperationExecution(BatchOperationExecutionIntent::Discarded, _) => {
+                Some(Feature::PAGED_SELECTION)
+            }
             Self::ResourceDeletion(_, it) if it.delete_history => {
                 Some(Feature::DEFINITION_HISTORY_DELETION)
             }

@@ -14,11 +14,12 @@ use skep_protocol::{
 };
 
 use super::audit::ItemEntry;
+use super::batch_selection;
 use super::history_deletion::still_runs;
 use super::rejection::{Verdict, invalid_argument, invalid_state, not_a_command, not_found};
 use crate::behavior::{definition_history, distribute};
 use crate::context::Context;
-use crate::limits::{BATCH_ITEMS_MAX, BATCH_OPERATION_ITEMS_MAX};
+use crate::limits::{BATCH_ITEMS_DISCARDED_MAX, BATCH_ITEMS_MAX, BATCH_OPERATION_ITEMS_MAX};
 use crate::model::navigation::instances_of;
 use crate::state::{BatchOperation, BatchState, Rows, target};
 
@@ -83,6 +84,11 @@ fn refusal(value: &BatchOperationRecord) -> Option<String> {
     if lacks_plan {
         return Some("Expected the batch operation to have a plan, but it is missing".to_owned());
     }
+    size_refusal(value)
+}
+
+/// Why the items do not fit one command, if they do not.
+pub(super) fn size_refusal(value: &BatchOperationRecord) -> Option<String> {
     let items = value.item_keys.len();
     (items > BATCH_OPERATION_ITEMS_MAX).then(|| {
         format!(
@@ -104,32 +110,57 @@ fn begin(context: &mut Context<'_>, value: &BatchOperationRecord) {
     }
     value.item_keys.retain(|key| partition_of(*key) == own);
     let key = value.batch_operation_key;
+    if value.is_selecting {
+        value.deadline_ms = batch_selection::deadline_ms(context, key);
+    }
     let intent = BatchOperationCreationIntent::Created;
     context.event(key, Payload::BatchOperationCreation(intent, value));
 }
 
-/// Executes the next slice of items.
+/// Does the due work of an operation: usually the next slice of items.
 pub(super) fn execute(context: &mut Context<'_>, command: &Command) -> Verdict {
     let key = command.key;
-    let operation = context.state.batch_operations.get(&key);
-    let Some(operation) = operation.filter(|operation| operation.is(BatchState::Active)) else {
-        return Err(invalid_state(format!(
-            "Expected batch operation '{key}' to be active, but it is not"
-        )));
-    };
-    let items = next_items(context, key, &operation);
+    match context.state.batch_operations.get(&key) {
+        Some(it) if it.record.is_selecting => batch_selection::time_out(context, &it)?,
+        Some(it) if it.is(BatchState::Active) => execute_slice(context, key, &it),
+        None if context
+            .state
+            .batch_operations_due
+            .contains(&(BatchOperation::DISCARD_DUE_MS, key)) =>
+        {
+            discard_slice(context, key);
+        }
+        _ => {
+            return Err(invalid_state(format!(
+                "Expected batch operation '{key}' to be active, but it is not"
+            )));
+        }
+    }
+    Ok(())
+}
+
+fn execute_slice(context: &mut Context<'_>, key: Key, operation: &BatchOperation) {
+    let items = next_items(context, key, operation);
     let executing =
-        BatchOperationRecord { item_keys: items.clone(), ..progress(&operation, String::new()) };
+        BatchOperationRecord { item_keys: items.clone(), ..progress(operation, String::new()) };
     context.event(
         key,
         Payload::BatchOperationExecution(BatchOperationExecutionIntent::Executing, executing),
     );
     for item in items {
         let refused = execute_item(context, &operation.record, item);
-        finish_item(context, &operation, item, refused.unwrap_or_default());
+        finish_item(context, operation, item, refused.unwrap_or_default());
     }
     complete_if_done(context, key);
-    Ok(())
+}
+
+/// Removes the first items of a forgotten operation. An event without an item is the last.
+fn discard_slice(context: &mut Context<'_>, key: Key) {
+    let items = context.state.batch_operation_items.under(key).take(BATCH_ITEMS_DISCARDED_MAX);
+    let item_keys = Vec::from_iter(items.map(|(_, item), _| *item).pop());
+    let record = BatchOperationRecord { batch_operation_key: key, item_keys, ..Default::default() };
+    let intent = BatchOperationExecutionIntent::Discarded;
+    context.event(key, Payload::BatchOperationExecution(intent, record));
 }
 
 /// Executes and audits one item. Returns why it failed, if it did.
@@ -158,7 +189,9 @@ fn execute_item(
 /// that exist, and would take the whole operation for completed.
 pub(crate) fn complete_if_done(context: &mut Context<'_>, key: Key) {
     let is_done = |operation: &BatchOperation| {
-        (operation.is(BatchState::Active) && operation.executed == operation.items)
+        (operation.is(BatchState::Active)
+            && !operation.record.is_selecting
+            && operation.executed == operation.items)
             .then_some(operation.record.resource_key)
     };
     if let Some(definition) = context.state.batch_operations.read(&key, is_done).flatten()
@@ -183,7 +216,8 @@ fn finish_item(
 
 /// A slice of items has failed: they are executed one by one, and one that fails alone is rejected.
 pub(crate) fn slice_failed(context: &mut Context<'_>, key: Key, reason: &str) {
-    let Some(operation) = context.state.batch_operations.get(&key) else { return };
+    let operation = context.state.batch_operations.get(&key);
+    let Some(operation) = operation.filter(|it| !it.record.is_selecting) else { return };
     let item_keys =
         if operation.one_by_one { next_items(context, key, &operation) } else { Vec::new() };
     let executing = BatchOperationRecord {
@@ -409,7 +443,7 @@ fn follows(context: &Context<'_>, key: Key, intent: Intent) -> Option<Intent> {
     }
 }
 
-fn write_change(context: &mut Context<'_>, key: Key, intent: Intent) {
+pub(super) fn write_change(context: &mut Context<'_>, key: Key, intent: Intent) {
     let record =
         BatchOperationRecord { batch_operation_key: key, ..BatchOperationRecord::default() };
     context.event(key, Payload::BatchOperationLifecycle(intent, record));

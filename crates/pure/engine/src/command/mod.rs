@@ -7,6 +7,7 @@ pub(crate) mod audit;
 mod authorization;
 pub(crate) mod batch;
 pub(crate) mod batch_operation;
+mod batch_selection;
 mod business_id;
 pub(crate) mod checkpoint;
 mod claim;
@@ -166,6 +167,15 @@ fn dispatch_administration(context: &mut Context<'_>, command: &Command) -> Verd
         Payload::JobPermit(intent, value) => job_permit::process(context, command, *intent, value)?,
         Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, value) => {
             batch_operation::create(context, command, value)?;
+        }
+        Payload::BatchOperationCreation(BatchOperationCreationIntent::Append, value) => {
+            batch_selection::append(context, command, value)?;
+        }
+        Payload::BatchOperationCreation(BatchOperationCreationIntent::Start, value) => {
+            batch_selection::start(context, command, value)?;
+        }
+        Payload::BatchOperationCreation(BatchOperationCreationIntent::Abort, value) => {
+            batch_selection::abort(context, value)?;
         }
         Payload::BatchOperationExecution(BatchOperationExecutionIntent::Execute, _) => {
             batch_operation::execute(context, command)?;

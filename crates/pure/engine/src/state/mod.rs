@@ -436,7 +436,7 @@ tables! {
     70 batch_operations: Key => BatchOperation,
     /// (operation, item) to what became of it.
     71 batch_operation_items: (Key, Key) => BatchOperationItem,
-    /// (when the next items are due, operation): those that run.
+    /// (when the next items are due, operation): those that run, time out, or have items to discard.
     72 batch_operations_due: (i64, Key) => (),
     /// Suspended process instances.
     73 suspended_instances: Key => (),

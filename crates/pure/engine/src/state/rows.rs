@@ -110,6 +110,9 @@ skep_protocol::messages! {
 }
 
 impl BatchOperation {
+    /// The due date of a forgotten operation that still has items: always past.
+    pub(crate) const DISCARD_DUE_MS: i64 = 0;
+
     /// This partition's share of the rate, as numerator and denominator.
     pub(crate) fn share(&self) -> (i64, i64) {
         (self.items.max(1).into(), self.record.total_items.max(self.items).max(1).into())

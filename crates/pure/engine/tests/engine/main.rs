@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod authorization;
+mod batch_operations;
 mod job_limits;
 mod outcome_size;
 mod public_models;

@@ -5,6 +5,7 @@
 //! | `modify INSTANCE [begin=a,b] [in=ANCESTOR] [end=a,b] [end-instance=NAME] [move=a:b] [same-scope] [dry-run]` | indented lines are variables: `SCOPE {JSON}`, `- {JSON}` for the instance |
 //! | `migrate INSTANCE to="ID v2" [map=a:b,c:c] [dry-run]` | another definition |
 //! | `operate cancel\|migrate\|modify\|resolve\|delete on=NAME,NAME [rate=N] ...` | the same for many |
+//! | `operate ... selecting`, `append-items on=NAME,NAME`, `start-operation [total=N]`, `abort-operation` | its items arrive in pages |
 //! | `suspend-operation`, `resume-operation`, `cancel-operation` | the last one of those |
 //! | `evaluate-conditions {JSON} [definition="ID v1"]` | conditional start events |
 //! | `suspend INSTANCE`, `resume INSTANCE` | nothing begins in it meanwhile |
@@ -81,6 +82,9 @@ pub(super) fn run(world: &mut World, arguments: &Arguments<'_>) -> bool {
         "delete-group" => identity(IdentityIntent::Delete, EntityType::Group, arguments),
         "create-tenant" => identity(IdentityIntent::Create, EntityType::Tenant, arguments),
         "delete-tenant" => identity(IdentityIntent::Delete, EntityType::Tenant, arguments),
+        "append-items" => selection(world, BatchOperationCreationIntent::Append, arguments),
+        "start-operation" => selection(world, BatchOperationCreationIntent::Start, arguments),
+        "abort-operation" => selection(world, BatchOperationCreationIntent::Abort, arguments),
         "suspend-operation" => lifecycle(world, BatchOperationLifecycleIntent::Suspend),
         "resume-operation" => lifecycle(world, BatchOperationLifecycleIntent::Resume),
         "cancel-operation" => lifecycle(world, BatchOperationLifecycleIntent::Cancel),
@@ -236,6 +240,7 @@ fn migration(world: &World, arguments: &Arguments<'_>) -> ProcessInstanceMigrati
 fn operation(world: &World, arguments: &Arguments<'_>) -> Payload {
     let mut record = BatchOperationRecord {
         items_per_second: arguments.number("rate", 0),
+        is_selecting: arguments.has("selecting"),
         variables: arguments.variables(),
         ..BatchOperationRecord::default()
     };
@@ -264,15 +269,33 @@ fn operation(world: &World, arguments: &Arguments<'_>) -> Payload {
         other => panic!("`{other}` is no operation"),
     };
     record.batch_operation_type = kind as i32;
-    record.item_keys = arguments
-        .list("on")
-        .iter()
-        .map(|name| name.parse().unwrap_or_else(|_| world.names.key(of, name)))
-        .collect();
+    record.item_keys = items(world, of, arguments);
     Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, record)
 }
 
+fn items(world: &World, kind: Kind, arguments: &Arguments<'_>) -> Vec<Key> {
+    let names = arguments.list("on");
+    names.iter().map(|name| name.parse().unwrap_or_else(|_| world.names.key(kind, name))).collect()
+}
+
+fn selection(
+    world: &World,
+    intent: BatchOperationCreationIntent,
+    arguments: &Arguments<'_>,
+) -> (Key, Payload) {
+    let record = BatchOperationRecord {
+        item_keys: items(world, Kind::Element, arguments),
+        total_items: arguments.number("total", 0),
+        ..last_operation(world)
+    };
+    (NO_KEY, Payload::BatchOperationCreation(intent, record))
+}
+
 fn lifecycle(world: &World, intent: BatchOperationLifecycleIntent) -> (Key, Payload) {
+    (NO_KEY, Payload::BatchOperationLifecycle(intent, last_operation(world)))
+}
+
+fn last_operation(world: &World) -> BatchOperationRecord {
     let created = |record: &Record| match &record.payload {
         Payload::BatchOperationCreation(BatchOperationCreationIntent::Created, _) => {
             Some(record.key)
@@ -281,8 +304,7 @@ fn lifecycle(world: &World, intent: BatchOperationLifecycleIntent) -> (Key, Payl
     };
     let batch_operation_key =
         world.logs().flatten().filter_map(created).last().expect("an operation");
-    let record = BatchOperationRecord { batch_operation_key, ..BatchOperationRecord::default() };
-    (NO_KEY, Payload::BatchOperationLifecycle(intent, record))
+    BatchOperationRecord { batch_operation_key, ..BatchOperationRecord::default() }
 }
 
 /// What a record about such a change says; none when it is about something else.

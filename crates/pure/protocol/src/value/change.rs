@@ -146,10 +146,14 @@ crate::records! {
     }
 
     /// Intents of BATCH_OPERATION_CREATION.
-    pub enum BatchOperationCreationIntent: u8 { Create = 0, Created = 1 }
+    pub enum BatchOperationCreationIntent: u8 {
+        Create = 0, Created = 1, Append = 20, Appended = 21, Start = 22, Started = 23, Abort = 24,
+    }
 
     /// Intents of BATCH_OPERATION_EXECUTION.
-    pub enum BatchOperationExecutionIntent: u8 { Execute = 0, Executing = 1, Executed = 2 }
+    pub enum BatchOperationExecutionIntent: u8 {
+        Execute = 0, Executing = 1, Executed = 2, Discarded = 20,
+    }
 
     /// Intents of BATCH_OPERATION_LIFECYCLE_MANAGEMENT.
     pub enum BatchOperationLifecycleIntent: u8 {
@@ -163,7 +167,8 @@ crate::records! {
         pub batch_operation_key: Key = 1,
         /// Its type.
         pub batch_operation_type: i32 = 2 [enum = BatchOperationType],
-        /// CREATE: the process instances or incidents. EXECUTED: those of this step.
+        /// CREATE and APPEND: the process instances or incidents. EXECUTED: those of this step. DISCARDED: the last one
+        /// that leaves the state.
         pub item_keys: Vec<Key> = 3,
         /// The plan of a migration.
         pub migration: Option<Box<ProcessInstanceMigrationRecord>> = 4 [name = "migrationPlan"],
@@ -185,10 +190,16 @@ crate::records! {
         pub variables: Bytes = 12 [document, internal],
         /// The definition whose history deletion waits for this operation, if any.
         pub resource_key: Key = 13 [internal],
-        /// CREATED with a rate: the items of all partitions, which share the rate in proportion to theirs.
+        /// CREATED with a rate, and START: the items of all partitions, which share the rate in proportion to theirs.
         pub total_items: u32 = 14 [internal],
-        /// CREATED with a rate: how many partitions take their first turn before this one.
+        /// CREATED and STARTED with a rate: how many partitions take their first turn before this one.
         pub rate_slot: u32 = 15 [internal],
+        /// CREATE: the items follow with APPEND, and none is executed before START.
+        pub is_selecting: bool = 16 [internal],
+        /// CREATED and APPENDED on the origin: when it cancels a selection that has not continued, epoch milliseconds.
+        pub deadline_ms: i64 = 17 [internal],
+        /// APPENDED: the items that this partition has now.
+        pub item_count: u32 = 18 [internal],
     }
 
     /// A process instance that an evaluation of conditions started.

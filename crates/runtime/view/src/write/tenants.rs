@@ -12,10 +12,13 @@ pub(crate) fn write(transaction: &Transaction<'_>, batch: &Batch) -> rusqlite::R
         let sql = "INSERT OR REPLACE INTO definition_tenant VALUES (?, ?)";
         transaction.prepare_cached(sql)?.execute((definition, tenant_id))?;
     }
-    let created = batch.batch_operations.iter().filter(|(_, row)| row.started.is_some());
-    for (operation, _) in created {
+    let grown = batch.batch_operations.iter().filter(|(_, row)| row.items.is_some());
+    for (operation, _) in grown {
         if has_tenants(transaction)? {
-            transaction.prepare_cached(OF_ITEMS)?.execute([operation])?;
+            // Each page of a large operation would otherwise read all earlier ones.
+            let items = batch.batch_items.values().filter(|row| row.operation == Some(*operation));
+            let first = items.filter_map(|row| row.item).min();
+            transaction.prepare_cached(OF_ITEMS)?.execute((operation, first))?;
         }
     }
     Ok(())
@@ -30,5 +33,5 @@ const OF_ITEMS: &str = concat!(
         (SELECT definition FROM all_job WHERE key = item))), (SELECT ",
     tenant_of!("i.decision"),
     " FROM decision_instance i WHERE i.evaluation = item), '')
-    WHERE operation = ? AND tenant IS NULL"
+    WHERE operation = ? AND item >= ? AND tenant IS NULL"
 );

@@ -8,10 +8,11 @@ mod waits;
 
 use skep_protocol::fields::Field;
 use skep_protocol::{
-    AuditIntent, AuditRecord, BatchOperationLifecycleIntent, Command, EntityType, Feature,
-    IdentityIntent, IdentityRecord, IdentitySetupIntent, JobIntent, JobLimitIntent, JobLimitRecord,
-    Key, MessageIntent, NO_KEY, Payload, ProcessInstanceIntent, RecordType, RejectionType,
-    TimerIntent, UserTaskIntent, tenant_or_default,
+    AuditIntent, AuditRecord, BatchOperationCreationIntent as Creation,
+    BatchOperationLifecycleIntent, Command, EntityType, Feature, IdentityIntent, IdentityRecord,
+    IdentitySetupIntent, JobIntent, JobLimitIntent, JobLimitRecord, Key, MessageIntent, NO_KEY,
+    Payload, ProcessInstanceIntent, RecordType, RejectionType, TimerIntent, UserTaskIntent,
+    tenant_or_default,
 };
 
 use crate::context::{Context, Effect, RequestId, Response};
@@ -52,11 +53,17 @@ struct Begun {
 pub(crate) fn draft(context: &Context<'_>, command: &Command) -> Option<Draft> {
     let payload = &command.payload;
     let is_identity = payload.identity().is_some() || matches!(payload, Payload::IdentitySetup(..));
-    if command.caller.rights().is_none() && !is_identity {
+    if command.caller.rights().is_none() && !is_identity || is_of_selection(payload) {
         return None;
     }
     let is_deferred = is_of_worker(payload) && denied_reason(payload).is_none();
     Some(Draft { begun: (!is_deferred).then(|| begin(context, command)), request: context.request })
+}
+
+/// An operation that is selected in pages has one entry, at its START: before that it changes nothing.
+fn is_of_selection(payload: &Payload) -> bool {
+    matches!(payload, Payload::BatchOperationCreation(intent, it)
+        if it.is_selecting || matches!(intent, Creation::Append | Creation::Abort))
 }
 
 fn is_of_worker(payload: &Payload) -> bool {
@@ -268,7 +275,7 @@ fn describe(entry: &mut AuditRecord, payload: &Payload) {
         Payload::JobLimit(_, value) => describe_limit(value),
         Payload::BatchOperationCreation(_, value) => {
             entry.batch_operation_type = value.batch_operation_type().name().to_owned();
-            let items = format!("{} items", value.item_keys.len());
+            let items = format!("{} items", value.item_keys.len().max(value.total_items as usize));
             variable_names(&value.variables)
                 .map_or_else(|| items.clone(), |it| format!("{items}, {it}"))
         }

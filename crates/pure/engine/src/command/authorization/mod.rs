@@ -105,7 +105,11 @@ impl Check<'_, '_> {
             Payload::ConditionalEvaluation(ConditionalEvaluationIntent::Evaluate, value) => self.evaluate_conditions(value),
             resource::payloads!() => self.on_resource(),
             // The gateway checks the kind of a batch, and selects its items with the caller's rights.
-            Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, _) => Ok(()),
+            Payload::BatchOperationCreation(
+                BatchOperationCreationIntent::Create | BatchOperationCreationIntent::Append
+                    | BatchOperationCreationIntent::Start | BatchOperationCreationIntent::Abort,
+                _,
+            ) => Ok(()),
             Payload::BatchOperationLifecycle(
                 BatchOperationLifecycleIntent::Cancel | BatchOperationLifecycleIntent::Suspend
                     | BatchOperationLifecycleIntent::Resume,

@@ -24,6 +24,8 @@ pub struct Retelling {
     state: State,
     /// The index in [`TABLES`] and the key at which the next page begins.
     next: (usize, Key),
+    /// See [`Page::next_item`].
+    next_item: Key,
 }
 
 /// Fills a page from a key on, and returns the first key that is left.
@@ -78,7 +80,7 @@ const TABLES: [Tell; 13] = [
     },
     |state, from, page| page.fill(state, &state.agent_instances, from, agent::tell),
     |state, from, page| page.fill(state, &state.agent_history, from, agent::tell_item),
-    |state, from, page| page.fill(state, &state.batch_operations, from, batch::tell),
+    batch::fill,
 ];
 
 fn tell_process(state: &State, key: Key, row: &ProcessRecord, page: &mut Page) {
@@ -98,7 +100,7 @@ impl Retelling {
     /// # Errors
     /// When the backing cannot be read.
     pub fn new(backing: Arc<dyn Backing>) -> Result<Self, BackingError> {
-        Ok(Self { state: State::new(&backing)?, next: (0, NO_KEY) })
+        Ok(Self { state: State::new(&backing)?, next: (0, NO_KEY), next_item: NO_KEY })
     }
 
     /// The last position whose events are in the state.
@@ -123,12 +125,14 @@ impl Retelling {
     pub fn page(&mut self) -> Result<Option<Vec<Record>>, BackingError> {
         let (table, from) = self.next;
         let Some(tell) = TABLES.get(table) else { return Ok(None) };
-        let mut page = Page { position: self.position(), records: Vec::new(), bytes: 0 };
+        let (position, next_item) = (self.position(), self.next_item);
+        let mut page = Page { position, records: Vec::new(), bytes: 0, next_item };
         let next = tell(&self.state, from, &mut page);
         if let Some(failure) = self.state.take_failure() {
             return Err(failure);
         }
         self.next = next.map_or((table + 1, NO_KEY), |key| (table, key));
+        self.next_item = page.next_item;
         Ok(Some(page.records))
     }
 }
@@ -139,6 +143,8 @@ struct Page {
     records: Vec<Record>,
     /// Of variables and files.
     bytes: usize,
+    /// The item at which a batch operation that spans pages continues.
+    next_item: Key,
 }
 
 impl Page {
@@ -184,7 +190,7 @@ mod tests {
     use skep_protocol::{RetentionRecord, RetentionRule};
 
     use super::*;
-    use crate::state::NoBacking;
+    use crate::state::{BatchOperation, BatchState, NoBacking};
 
     #[test]
     fn the_retention_comes_first() {
@@ -193,5 +199,43 @@ mod tests {
         retelling.state.set_retention(record.clone());
         let page = retelling.page().unwrap().unwrap();
         assert_eq!(page[0].payload, Payload::Retention(RetentionIntent::Updated, record));
+    }
+
+    #[test]
+    fn a_large_batch_operation_spans_pages() {
+        let mut retelling = Retelling::new(Arc::new(NoBacking)).unwrap();
+        let sizes = [(7, 2 * RETOLD_RECORDS_MAX as u64 + 1), (8, 1)];
+        for (key, items) in sizes {
+            let state = &mut retelling.state;
+            let (items, canceled) = (u32::try_from(items).unwrap(), BatchState::Canceled as i32);
+            let row = BatchOperation { items, state: canceled, ..BatchOperation::default() };
+            state.batch_operations.insert(key, row);
+            for item in 1..=items {
+                state.batch_operation_items.insert((key, item.into()), Default::default());
+            }
+        }
+        let mut told = Vec::new();
+        for record in std::iter::from_fn(|| retelling.page().unwrap()).flatten() {
+            let (Payload::BatchOperationCreation(_, it) | Payload::BatchOperationLifecycle(_, it)) =
+                &record.payload
+            else {
+                panic!("{record:?}")
+            };
+            told.push((
+                record.key,
+                record.payload.intent_name(),
+                it.item_keys.len(),
+                it.item_count,
+            ));
+        }
+        let expected = [
+            (7, "CREATED", 1_000, 0),
+            (7, "APPENDED", 1_000, 2_001),
+            (7, "APPENDED", 1, 2_001),
+            (7, "CANCELED", 0, 0),
+            (8, "CREATED", 1, 0),
+            (8, "CANCELED", 0, 0),
+        ];
+        assert_eq!(told, expected);
     }
 }

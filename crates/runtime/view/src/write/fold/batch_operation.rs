@@ -22,6 +22,14 @@ pub(super) fn fold_created(batch: &mut Batch, now: i64, value: &BatchOperationRe
     }
 }
 
+pub(super) fn fold_appended(batch: &mut Batch, value: &BatchOperationRecord) {
+    for key in &value.item_keys {
+        item(batch, *key, value);
+    }
+    let row = batch.batch_operations.entry(value.batch_operation_key).or_default();
+    row.items = Some(value.item_count);
+}
+
 pub(super) fn fold_executed(batch: &mut Batch, now: i64, value: &BatchOperationRecord) {
     for key in &value.item_keys {
         let row = item(batch, *key, value);

@@ -114,6 +114,9 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         Payload::BatchOperationCreation(BatchOperationCreationIntent::Created, value) => {
             batch_operation::fold_created(batch, now, value);
         }
+        Payload::BatchOperationCreation(BatchOperationCreationIntent::Appended, value) => {
+            batch_operation::fold_appended(batch, value);
+        }
         Payload::BatchOperationExecution(BatchOperationExecutionIntent::Executed, value) => {
             batch_operation::fold_executed(batch, now, value);
         }
