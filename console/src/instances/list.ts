@@ -10,7 +10,7 @@ import { apiFilter, apiSort, type Filter } from "./filter.ts";
 const PAGE = 100;
 /** Rows that a page keeps; beyond it a filter helps more than scrolling. */
 export const ROWS_MAX = 5_000;
-/** Instances that one operation can take. */
+/** Instances that one operation can name by key. */
 export const PLAN_MAX = 100_000;
 
 export function useInstances(filter: Filter, isValid: boolean) {

@@ -184,7 +184,7 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
         <Total page={{ totalItems: total, hasMoreTotalItems: hasMore }} />
         {selected.size > 0 && <span>· {count(selected.size)} selected</span>}
         {selected.size === PLAN_MAX && (
-          <span class="warned">This is the limit of one operation; more may match.</span>
+          <span class="warned">This is the limit of one selection; more may match.</span>
         )}
         {total > 0 && selected.size < total && actionsFor(total).length > 0 && (
           <Button disabled={selectAll.isPending} onClick={() => selectAll.mutate()}>

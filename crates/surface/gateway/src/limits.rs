@@ -350,7 +350,7 @@ pub const EXPLAINED_ITEMS_MAX: usize = 20;
 /// Characters of the id of a new global listener, as the contract has it.
 pub const LISTENER_ID_CHARS_MAX: usize = 256;
 
-/// Values in all `$in` and `$notIn` lists of a filter: as many keys as a batch operation has, in half of the largest request.
+/// Values in all `$in` and `$notIn` lists of a filter: as many keys as one command takes as items, in half of the largest request.
 pub const FILTER_VALUES_MAX: usize = 100_000;
 
 /// Alternatives in `$or`: each may be tested on every row, and needs memory in the query.
@@ -359,8 +359,18 @@ pub const FILTER_ALTERNATIVES_MAX: usize = 1_000;
 /// Conditions of a filter, those in its alternatives included: each has up to ten of the 32 766 parameters that SQLite takes.
 pub const FILTER_CONDITIONS_MAX: usize = 3_000;
 
-/// Process instances or jobs that an operation on many has at most: what the engine takes.
+/// Items of a batch operation in one command: what the engine takes. Below feature level 5 an operation has no more.
 pub const OPERATION_ITEMS_MAX: usize = 100_000;
+
+/// Keys in a page of a batch operation's selection. The view writes a row for each while searches wait: about as many as
+/// its usual largest transaction. Tests have few rows.
+pub(crate) const SELECTION_PAGE_KEYS: usize = if cfg!(test) { 3 } else { 10_000 };
+
+/// Time for which a step of such a selection is retried: several elections, and far below the engine's timeout.
+pub(crate) const SELECTION_RETRY_TIME: Duration = Duration::from_secs(30);
+
+/// Pause between those attempts: a fraction of an election.
+pub(crate) const SELECTION_RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// Shortest step of a series of times, in milliseconds: counts are kept by the minute.
 pub const SERIES_STEP_MIN_MS: i64 = 60_000;

@@ -1,22 +1,34 @@
 //! Creation and lifecycle of batch operations.
 
 use skep_protocol::{
-    BatchOperationCreationIntent, BatchOperationLifecycleIntent, BatchOperationRecord, Key, Payload,
+    BatchOperationCreationIntent, BatchOperationLifecycleIntent, BatchOperationRecord, Feature,
+    Key, Payload,
 };
 use skep_view::entity::BATCH_OPERATIONS;
 
 use super::FIRST_PARTITION;
 use crate::error::Result;
+use crate::limits::OPERATION_ITEMS_MAX;
 use crate::service::Scope;
+use crate::service::query::Selection;
 
 impl Scope {
     /// Creates a batch operation and returns its key.
     pub(crate) async fn create_batch(
         &self,
         operation_reference: u64,
-        record: BatchOperationRecord,
+        plan: BatchOperationRecord,
+        selection: Selection,
     ) -> Result<Key> {
-        let record = self.with_actor(record);
+        let plan = self.with_actor(plan);
+        let level = self.gateway().node().feature_level();
+        let has_pages = level.is_some_and(|it| it >= Feature::PAGED_SELECTION.level);
+        // Many partitions may each have less than a page.
+        if selection.remainder.is_some() || has_pages && selection.items.len() > OPERATION_ITEMS_MAX
+        {
+            return self.create_batch_in_pages(operation_reference, plan, selection).await;
+        }
+        let record = BatchOperationRecord { item_keys: selection.items, ..plan };
         let payload = Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, record);
         Ok(self.execute(FIRST_PARTITION, operation_reference, payload).await?.key)
     }

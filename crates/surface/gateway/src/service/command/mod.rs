@@ -5,6 +5,7 @@
 
 mod agents;
 mod batch_operations;
+mod batch_pages;
 mod deadlocks;
 mod decision_instances;
 mod evaluation;

@@ -1,16 +1,96 @@
 //! Resolves the filter of a new batch operation to the keys of its items.
 
 use serde_json::{Value, json};
-use skep_protocol::{BatchOperationRecord, BatchOperationType, Key, NO_KEY};
+use skep_protocol::{BatchOperationRecord, BatchOperationType, Feature, Key, NO_KEY};
 use skep_view::{Entity, entity};
 
 use super::ViewSearch;
+use super::key_pages::KeyPages;
 use crate::error::{GatewayError, Result};
 use crate::limits::OPERATION_ITEMS_MAX;
 use crate::service::{Scope, validate};
 
+/// The items of a new batch operation, or the next of them.
+pub(crate) struct Selection {
+    pub(crate) items: Vec<Key>,
+    /// `None` after the last items.
+    pub(crate) remainder: Option<Remainder>,
+}
+
+impl From<Vec<Key>> for Selection {
+    fn from(items: Vec<Key>) -> Self {
+        Self { items, remainder: None }
+    }
+}
+
+/// The matches that a selection has not read yet.
+pub(crate) struct Remainder {
+    selector: Selector,
+    pages: KeyPages,
+}
+
+impl Remainder {
+    /// Reads a page of each partition. It can be repeated after an error.
+    pub(crate) async fn next(&self) -> Result<Selection> {
+        let (pages, rest) = self.pages.next(&self.selector.scope).await?;
+        let mut items = Vec::new();
+        for page in pages.into_iter().filter(|it| !it.is_empty()) {
+            items.extend(self.selector.items_of(page).await?);
+        }
+        let remainder = rest.map(|pages| Self { selector: self.selector.clone(), pages });
+        Ok(Selection { items, remainder })
+    }
+}
+
+/// Turns matches into items.
+#[derive(Clone)]
+struct Selector {
+    /// It reads only what the caller may change.
+    scope: Scope,
+    kind: BatchOperationType,
+    /// The condition on the cause of the incidents to resolve.
+    cause: Option<Value>,
+}
+
+impl Selector {
+    async fn items_of(&self, matches: Vec<Key>) -> Result<Vec<Key>> {
+        match (self.kind, &self.cause) {
+            (_, Some(cause)) => self.scope.incidents_of_cause(matches, cause).await,
+            (BatchOperationType::ResolveIncident, _) => self.scope.resolvable(matches).await,
+            (BatchOperationType::DeleteDecisionInstance, _) => {
+                self.scope.deletable_evaluations(matches).await
+            }
+            _ => Ok(matches),
+        }
+    }
+
+    /// The items of a search whose matches fit one command.
+    async fn all(&self, search: &ViewSearch) -> Result<Vec<Key>> {
+        self.items_of(self.scope.keys_in_view(search, OPERATION_ITEMS_MAX).await?).await
+    }
+
+    /// The items of a filter that only lists keys.
+    async fn listed(&self, keys: Vec<Key>, in_tenant: ViewSearch) -> Result<Vec<Key>> {
+        let (entity, key, _) = eligible(self.kind);
+        // The engine cannot tell whether a key is that of an evaluation.
+        if self.scope.restriction(entity.access).is_none()
+            && self.kind != BatchOperationType::DeleteDecisionInstance
+        {
+            return Ok(keys);
+        }
+        let search = ViewSearch::of_keys(entity, key, keys.iter().copied())?.and(in_tenant);
+        let mut items = self.all(&search).await?;
+        // The engine also takes the key of an incident here.
+        if self.kind == BatchOperationType::ResolveIncident {
+            let search = ViewSearch::of_keys(&entity::INCIDENTS, "incidentKey", keys)?;
+            items.extend(self.scope.keys_in_view(&search, OPERATION_ITEMS_MAX).await?);
+        }
+        Ok(items)
+    }
+}
+
 impl Scope {
-    /// The items that a filter selects, among those that the caller may read and change.
+    /// The first items that a filter selects, among those that the caller may read and change.
     ///
     /// A search selects only eligible items. Explicit keys are not checked for that, so each fails with its own reason.
     pub(crate) async fn batch_items(
@@ -18,7 +98,7 @@ impl Scope {
         kind: BatchOperationType,
         filter: &Value,
         plan: &BatchOperationRecord,
-    ) -> Result<Vec<Key>> {
+    ) -> Result<Selection> {
         let scope = self.selecting(kind)?;
         let tenant = match &plan.migration {
             Some(plan) => self.migration_tenant(plan.target_process_definition_key).await?,
@@ -33,15 +113,11 @@ impl Scope {
         }
         let given: Vec<_> = fields.iter().filter(|(_, value)| is_set(value)).collect();
         let in_tenant = ViewSearch::of_filter(entity, &json!({"tenantId": tenant}))?;
-        let is_of_decisions = kind == BatchOperationType::DeleteDecisionInstance;
-        let mut incidents = Vec::new();
         let cause = fields.get("incidentCauseHashCode").filter(|it| is_set(it));
-        if let Some(cause) = cause.filter(|_| kind == BatchOperationType::ResolveIncident) {
-            let search = ViewSearch::of_filter(entity, filter)?;
-            let instances = scope.keys_in_view(&search, OPERATION_ITEMS_MAX).await?;
-            return scope.incidents_of_cause(instances, cause).await;
-        }
+        let cause = cause.filter(|_| kind == BatchOperationType::ResolveIncident).cloned();
+        let selector = Selector { scope, kind, cause };
         let search = match given.as_slice() {
+            _ if selector.cause.is_some() => ViewSearch::of_filter(entity, filter)?,
             [] => {
                 return Err(GatewayError::invalid(format!(
                     "Expected a filter that selects {}, but it is empty; to select all, use \
@@ -54,27 +130,18 @@ impl Scope {
                     && let Some(keys) = explicit_keys(condition) =>
             {
                 let keys = keys.into_iter().map(key_of).collect::<Result<Vec<_>, _>>()?;
-                // The engine cannot tell whether a key is that of an evaluation.
-                if scope.restriction(entity.access).is_none() && !is_of_decisions {
-                    return Ok(keys);
-                }
-                // The engine also takes the key of an incident here.
-                if kind == BatchOperationType::ResolveIncident {
-                    let search =
-                        ViewSearch::of_keys(&entity::INCIDENTS, "incidentKey", keys.clone())?;
-                    incidents = scope.keys_in_view(&search, OPERATION_ITEMS_MAX).await?;
-                }
-                ViewSearch::of_keys(entity, key, keys)?
+                return selector.listed(keys, in_tenant).await.map(Selection::from);
             }
             _ => ViewSearch::of_filter(entity, filter)?
                 .and(ViewSearch::of_filter(entity, &eligible)?),
         };
-        let mut items = scope.keys_in_view(&search.and(in_tenant), OPERATION_ITEMS_MAX).await?;
-        if kind == BatchOperationType::ResolveIncident {
-            items = scope.resolvable(items).await?;
-            items.extend(incidents);
+        let search = search.and(in_tenant);
+        let level = self.gateway().node().feature_level();
+        if level.is_none_or(|it| it < Feature::PAGED_SELECTION.level) {
+            return selector.all(&search).await.map(Selection::from);
         }
-        if is_of_decisions { scope.deletable_evaluations(items).await } else { Ok(items) }
+        let pages = KeyPages::new(&selector.scope, &search)?;
+        Remainder { selector, pages }.next().await
     }
 
     /// The open incidents of these instances whose `causeHashCode` meets a condition.

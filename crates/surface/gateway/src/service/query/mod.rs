@@ -11,6 +11,7 @@ mod definition_history;
 mod hierarchy;
 pub(crate) mod identity;
 mod job_types;
+mod key_pages;
 mod merge;
 mod message_explanation;
 mod request;
@@ -25,6 +26,7 @@ use std::fmt::Display;
 use serde::de::DeserializeOwned;
 use skep_search::{Condition, Order, Search, Test, Value};
 
+pub(crate) use self::batch_selection::Selection;
 pub(crate) use self::merge::Page;
 pub(crate) use self::request::supported_operators;
 pub(crate) use self::view::ViewSearch;

@@ -170,12 +170,22 @@ impl Scope {
         search: &ViewSearch,
         limit: usize,
     ) -> Result<Vec<Key>> {
-        let limit = u32::try_from(limit).unwrap_or(u32::MAX);
-        let query = ViewQuery::Keys(search.request(Search { limit, ..search.query.filter() }));
-        let partitions = self.view_partitions(search.entity, &search.query)?;
+        let (query, partitions) = self.keys_query(search, limit)?;
+        let query = ViewQuery::Keys(query);
         let parts =
             gather(partitions, |partition| self.read_view(partition, query.clone())).await?;
         Ok(parts.into_iter().flat_map(|part| part.keys).collect())
+    }
+
+    /// The query for up to `limit` keys, and the partitions that can have matches.
+    pub(super) fn keys_query(
+        &self,
+        search: &ViewSearch,
+        limit: usize,
+    ) -> Result<(SearchQuery, Vec<PartitionId>)> {
+        let limit = u32::try_from(limit).unwrap_or(u32::MAX);
+        let query = search.request(Search { limit, ..search.query.filter() });
+        Ok((query, self.view_partitions(search.entity, &search.query)?))
     }
 
     async fn view_chunk(&self, partition: PartitionId, request: SearchQuery) -> Result<Chunk> {

@@ -20,7 +20,7 @@ use crate::error::Result;
 use crate::json::Json;
 use crate::service::command::{activation, source};
 use crate::service::query::batch_operations::FIELDS;
-use crate::service::{Operation as Op, Scope};
+use crate::service::{Operation as Op, Scope, query};
 use crate::transport::http::{
     BatchKey, Body, OptionalBody, PathKey, Query, Route, Schema, Searchable, scoped,
 };
@@ -73,9 +73,9 @@ async fn create(
     (filter, rate, reference): (Value, Rate, OperationReference),
     mut plan: BatchOperationRecord,
 ) -> Result<Json> {
-    plan.item_keys = scope.batch_items(kind, &filter, &plan).await?;
+    let items = scope.batch_items(kind, &filter, &plan).await?;
     plan.items_per_second = rate.items_per_second;
-    submit(&scope, kind, reference, plan).await
+    submit(&scope, kind, reference, plan, items).await
 }
 
 async fn submit(
@@ -83,9 +83,10 @@ async fn submit(
     kind: Type,
     reference: OperationReference,
     record: BatchOperationRecord,
+    items: query::Selection,
 ) -> Result<Json> {
     let record = BatchOperationRecord { batch_operation_type: kind as i32, ..record };
-    Ok(Json::of(&created(scope.create_batch(reference.0, record).await?, kind)))
+    Ok(Json::of(&created(scope.create_batch(reference.0, record, items).await?, kind)))
 }
 
 pub(super) fn created(key: skep_protocol::Key, kind: Type) -> CreatedBatchOperation {
@@ -123,9 +124,9 @@ async fn resolve_incidents_of(
     OptionalBody(request): OptionalBody<InstanceResolution>,
 ) -> Result<Json> {
     let variables = variables(request.variables.as_deref())?;
-    let item_keys = scope.incident_items(key, request.incident_cause_hash_code).await?;
-    let record = BatchOperationRecord { item_keys, variables, ..Default::default() };
-    submit(&scope, Type::ResolveIncident, request.operation_reference, record).await
+    let items = scope.incident_items(key, request.incident_cause_hash_code).await?;
+    let record = BatchOperationRecord { variables, ..Default::default() };
+    submit(&scope, Type::ResolveIncident, request.operation_reference, record, items.into()).await
 }
 
 async fn migrate_instances(

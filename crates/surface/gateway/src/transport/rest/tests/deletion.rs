@@ -3,6 +3,7 @@
 use super::engine::Engine;
 use super::incidents::{create, start};
 use super::*;
+use crate::limits::SELECTION_PAGE_KEYS;
 use crate::proto;
 use crate::proto::gateway_server::Gateway as _;
 
@@ -62,6 +63,51 @@ async fn no_search_finds_the_rows_of_a_deleted_instance() {
         assert_eq!(engine.post(&format!("{instance}/{action}"), json!({})).await.0, 204);
     }
     assert_eq!(totals(&engine, entities).await, before);
+    engine.broker.shutdown().await;
+}
+
+/// The state of a new batch operation once the partitions are idle, and its total and completed items.
+async fn run_batch(engine: &Engine, path: &str, filter: Value) -> Value {
+    let (status, created) = engine.post(path, json!({"filter": filter})).await;
+    assert_eq!(status, 200, "{created}");
+    engine.broker.quiesce().await;
+    let path = format!("/v2/batch-operations/{}", created["batchOperationKey"].as_str().unwrap());
+    let (_, it) = call(&engine.router, "GET", &path, None).await;
+    json!([it["state"], it["operationsTotalCount"], it["operationsCompletedCount"]])
+}
+
+#[tokio::test]
+async fn a_filter_selects_many_pages_of_instances() {
+    let engine = Engine::with_partitions(3, WORK, &[]).await;
+    let matches = 20 * SELECTION_PAGE_KEYS;
+    for number in 0..2 * matches {
+        engine.create(json!({"variables": {"odd": number % 2}})).await;
+    }
+    let all = json!({"processDefinitionId": "p"});
+    let canceled = run_batch(&engine, "/v2/process-instances/cancellation", all).await;
+    assert_eq!(canceled, json!(["COMPLETED", 2 * matches, 2 * matches]));
+    let odd = json!({"variables": [{"name": "odd", "value": "1"}]});
+    let deleted = run_batch(&engine, "/v2/process-instances/deletion", odd.clone()).await;
+    assert_eq!(deleted, json!(["COMPLETED", matches, matches]));
+    let left = totals(&engine, ["process-instances", "batch-operation-items"]).await;
+    assert_eq!(left, [matches as u64, 3 * matches as u64]);
+    let (_, found) = engine.post("/v2/process-instances/search", json!({"filter": odd})).await;
+    assert_eq!(found["page"]["totalItems"], 0);
+    engine.broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_filter_selects_many_pages_of_evaluations() {
+    let engine = Engine::with_partitions(2, WORK, &[("fees.dmn", GRAPH)]).await;
+    let body = json!({"decisionDefinitionId": "compat-fee", "variables": {"age": 30, "total": 50}});
+    let matches = 5 * SELECTION_PAGE_KEYS;
+    for _ in 0..matches {
+        assert_eq!(engine.post("/v2/decision-definitions/evaluation", body.clone()).await.0, 200);
+    }
+    let all = json!({"state": "EVALUATED"});
+    let deleted = run_batch(&engine, "/v2/decision-instances/deletion", all).await;
+    assert_eq!(deleted, json!(["COMPLETED", matches, matches]));
+    assert_eq!(totals(&engine, ["decision-instances"]).await, [0]);
     engine.broker.shutdown().await;
 }
 

@@ -200,10 +200,9 @@ async fn a_batch_operation_is_the_sum_of_its_partitions() {
     }
     let record = BatchOperationRecord {
         batch_operation_type: BatchOperationType::CancelProcessInstance as i32,
-        item_keys,
         ..BatchOperationRecord::default()
     };
-    let operation = scope(&gateway).create_batch(0, record).await.unwrap();
+    let operation = scope(&gateway).create_batch(0, record, item_keys.into()).await.unwrap();
     let path = format!("/v2/batch-operations/{operation}");
     let found = loop {
         let (status, found) = call(&router, "GET", &path, None).await;
