@@ -90,7 +90,7 @@ impl Visits {
     /// From the summaries, and the rows of the leaves that match in part; `None` if those are too many.
     fn of_zones(context: Context<'_>, zones: &mut Zones<'_>) -> Result<Option<Self>, ViewError> {
         let (mut visits, mut counters) = (Self::default(), Counters::default());
-        let Some((whole, partial)) = zones.split()? else { return Ok(None) };
+        let Some([whole, partial]) = zones.split()? else { return Ok(None) };
         let mut reader = RangeReader::new(context, Rows::InLeaf(zones.source), &sql("1"))?;
         if !zones.spend(partial.iter().map(|it| reader.cost(it.summary.keys())).sum()) {
             return Ok(None);

@@ -147,7 +147,7 @@ impl<'a> Zones<'a> {
     }
 
     /// The nodes whose rows all match, and the leaves of which some may; `None` beyond the budget.
-    pub(super) fn split(&mut self) -> Result<Option<(Vec<Node>, Vec<Node>)>, ViewError> {
+    pub(super) fn split(&mut self) -> Result<Option<[Vec<Node>; 2]>, ViewError> {
         let (mut pending, mut whole, mut partial) = (self.roots(false)?, Vec::new(), Vec::new());
         while let Some((node, matches)) = pending.pop() {
             match matches {
@@ -157,7 +157,7 @@ impl<'a> Zones<'a> {
                 _ => pending.extend(self.children(&node)?),
             }
         }
-        Ok(Some((whole, partial)))
+        Ok(Some([whole, partial]))
     }
 
     /// For a scan: in each zone the range of keys that may have matches, the best one last.
