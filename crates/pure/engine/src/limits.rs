@@ -170,7 +170,7 @@ pub const BATCH_OPERATION_ITEMS_MAX: usize = 100_000;
 
 /// Time without a further page after which a selection is canceled, in milliseconds. Its gateway is gone by then, even if
 /// that page needed a scan and a leader change.
-pub const BATCH_SELECTION_TIMEOUT_MS: i64 = 5 * 60 * 1_000;
+pub const BATCH_SELECTION_TIMEOUT_MS: i64 = 15 * 60 * 1_000;
 
 /// Items of a forgotten batch operation that one command removes from the state: about a millisecond.
 pub(crate) const BATCH_ITEMS_DISCARDED_MAX: usize = 1_000;
