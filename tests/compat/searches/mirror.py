@@ -9,7 +9,7 @@ from pathlib import Path
 
 from servers import PASSWORD, START_MS, TIMEOUT_S, basic, until
 
-from comparison import DEFINITION_ELEMENTS, Comparison, Json
+from comparison import DEFINITION_ELEMENTS, Comparison, Json, accept_distinct_counts
 
 JSON = "application/json"
 ADMIN = "admin"
