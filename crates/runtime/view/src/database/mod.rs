@@ -26,12 +26,13 @@ use crate::error::ViewError;
 use crate::files::snapshot::Snapshot;
 use crate::files::{self, StagedFile, checksum};
 use crate::limits::{BUSY_TIMEOUT, VACUUM_PAGES, ZONE_ROWS_BACKFILLED};
+use crate::packed;
 use crate::retention::erasure;
 use crate::schema::coverage::Coverage;
 use crate::schema::{self, rollback};
 use crate::search::caller::CatalogCache;
 use crate::write::store::{self, Format};
-use crate::{packed, zone};
+use crate::zone;
 
 /// The database of one partition, in a file or in memory.
 #[derive(Debug, Default)]

@@ -14,8 +14,9 @@ use crate::files::{self, checksum};
 use crate::limits::{
     CACHE_KIB, INDEXED_AT_START_BYTES, ROWS_BACKFILLED, WAL_BYTES_KEPT, WAL_CHECKPOINT_PAGES,
 };
+use crate::packed;
 use crate::schema::{self, indexes, rollback};
-use crate::{packed, zone};
+use crate::zone;
 
 impl Database {
     /// Opens or creates the database in this file.
