@@ -215,7 +215,7 @@ async fn a_damaged_backup_fails_its_restore_and_an_intact_one_is_committed() {
     admin.take(RUNTIME, 2).await;
     let files = std::fs::read_dir(admin.folder.path().join("backups/2/partition-2")).unwrap();
     let mut files = files.map(|it| it.unwrap().path());
-    let log = files.find(|path| path.extension().is_some_and(|it| it == "log")).unwrap();
+    let log = files.find(|path| path.to_string_lossy().ends_with(".log.gz")).unwrap();
     std::fs::write(log, "damaged").unwrap();
     admin.change_mode("RECOVERING", "recovering").await;
 

@@ -274,7 +274,10 @@ async fn a_multi_instance_body_counts_only_with_an_incident_of_its_own() {
     let expect = async |expected: [u64; 4]| {
         let of_instance = format!("{instance}/statistics/element-instances");
         let of_instance = call(&engine.router, "GET", &of_instance, None).await.1;
-        for counts in [of_instance, engine.post(&of_definition, json!({})).await.1] {
+        let of_definition = engine.post(&of_definition, json!({})).await.1;
+        // The definition counts instances, and has one.
+        let instances = expected.map(|tokens| tokens.min(1));
+        for (counts, expected) in [(of_instance, expected), (of_definition, instances)] {
             let items = counts["items"].as_array().unwrap();
             let ask = items.iter().find(|it| it["elementId"] == "ask").unwrap();
             let names = ["active", "incidents", "completed", "canceled"];
