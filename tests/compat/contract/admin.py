@@ -91,7 +91,7 @@ def failed_restore(server: Server) -> None:
     back_up(server, 3)
     # The store is beside the data folder, which has the password file.
     store = Path(os.environ["SKEP_COMPAT_PASSWORD_FILE"]).parents[1] / "backups"
-    next(store.glob("3/partition-1/*.log")).write_text("damaged")
+    next(store.glob("3/partition-1/*.log.gz")).write_text("damaged")
     change_mode(server, "", "RECOVERING")
     server.do("/restore", {"backupIds": [3]})
     status = until(server, "/restore", lambda _, answer: answer["status"] != "IN_PROGRESS")
