@@ -123,12 +123,12 @@ impl Server {
     }
 }
 
-/// Allocated bytes. A running server removes files, which then count as empty.
+/// Allocated bytes, which hard links share. A running server removes files, which then count as empty.
 fn allocated(path: &Path) -> std::io::Result<u64> {
     let measure = || {
         let metadata = path.symlink_metadata()?;
         if !metadata.is_dir() {
-            return Ok(metadata.blocks() * BLOCK_BYTES);
+            return Ok(metadata.blocks() * BLOCK_BYTES / metadata.nlink().max(1));
         }
         std::fs::read_dir(path)?.map(|entry| allocated(&entry?.path())).sum()
     };
