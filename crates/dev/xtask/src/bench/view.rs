@@ -1,4 +1,4 @@
-//! What the view costs: a server with and without it in turn.
+//! The overhead of the view: alternating runs of a server with and without it.
 
 use super::load::{Load, Run};
 use super::system::Instance;

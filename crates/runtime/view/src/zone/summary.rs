@@ -1,4 +1,4 @@
-//! What a node knows about its rows, and the encoding of that.
+//! The statistics of a zone map's node (row count, min/max bounds and counters), and their encoding.
 //!
 //! All numbers are varints, and signed ones are zigzag-encoded.
 //!

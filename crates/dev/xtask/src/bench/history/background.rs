@@ -1,4 +1,4 @@
-//! What runs beside a measurement: the light load, and a user who keeps reading.
+//! Background load during a measurement: the light write load, and a concurrent reader.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};

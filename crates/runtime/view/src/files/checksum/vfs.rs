@@ -47,7 +47,7 @@ pub(crate) fn open(path: &Path, flags: OpenFlags) -> rusqlite::Result<Connection
     Connection::open_with_flags_and_vfs(path, flags, NAME)
 }
 
-/// Keeps the journal of an ordinary statement in memory. It has no effect after SQLite's first use in the process.
+/// Sets the spill threshold of statement journals. It has no effect after SQLite's first use in the process.
 pub(crate) fn configure() {
     static CONFIGURED: Once = Once::new();
     // SAFETY: the option takes one integer. Once SQLite is initialised, the call only returns an error.

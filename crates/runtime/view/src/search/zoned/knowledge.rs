@@ -1,4 +1,4 @@
-//! What the summaries of a source can tell about a condition or a sort order.
+//! Predicate pushdown: the conditions and sort orders that the zone maps of a source can evaluate.
 
 use skep_search::{Condition, FieldKind, Kind, Search, Test, Value};
 
