@@ -269,11 +269,6 @@ pub(crate) const RESPONSE_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// Page cache of the writer connection, in KiB: it holds the newest part of every index.
 pub(crate) const CACHE_KIB: i64 = 32 * 1024;
 
-/// Bytes of a statement's journal that stay in memory. A statement that fires a trigger of the zones has one.
-///
-/// It must be below 128 KiB. SQLite spills a journal in one write of this size, and reports a larger one as a full disk.
-pub(crate) const STATEMENT_JOURNAL_BYTES: i32 = 120 * 1024;
-
 /// WAL pages after which SQLite checkpoints: 4 MiB. That flushes both files, and the latency-critical journal writes queue
 /// behind it at the disk: for about 100 ms with 32 MiB.
 pub(crate) const WAL_CHECKPOINT_PAGES: i64 = 500;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use compact_str::CompactString;
 use prost::Message;
 use rusqlite::types::{FromSql, Type};
 use rusqlite::{OptionalExtension, Row, Transaction, params};
@@ -17,8 +18,10 @@ use crate::schema::MINUTE_MS;
 /// The bucket widths in milliseconds, each a multiple of the one before: a minute, an hour and a UTC day.
 pub(crate) const WIDTHS: [i64; 3] = [MINUTE_MS, 60 * MINUTE_MS, 24 * 60 * MINUTE_MS];
 
-/// The element id of the rollups of process instances.
-pub(crate) const PROCESS_ID: &str = "";
+/// The element id of the rollups and counts of process instances: the empty string.
+///
+/// It points into a literal. `""` has a dangling pointer, for which `memcmp` with AVX-512 takes a microcode assist on each call.
+pub(crate) const PROCESS_ID: &str = "-".split_at(0).0;
 
 /// Values of [`Fact::kind`]. The triggers of schema 5 have the same numbers.
 const PROCESS: i32 = ElementType::Process as i32;
@@ -104,7 +107,7 @@ impl<'a> Fact<'a> {
 
 /// Pending changes of the rollups, by the start of a minute, definition and element id.
 #[derive(Default)]
-pub(crate) struct Delta(BTreeMap<(i64, Key), BTreeMap<String, Metrics>>);
+pub(crate) struct Delta(BTreeMap<(i64, Key), BTreeMap<CompactString, Metrics>>);
 
 impl Delta {
     /// Adds a row with a `sign` of 1, and subtracts it with -1.
@@ -145,7 +148,7 @@ impl Delta {
         // The id is copied only for its first event.
         match elements.get_mut(id) {
             Some(metrics) => change(metrics),
-            None => change(elements.entry(id.to_owned()).or_default()),
+            None => change(elements.entry(id.into()).or_default()),
         }
     }
 

@@ -7,15 +7,16 @@ use rusqlite::{Connection, OptionalExtension, Transaction};
 use skep_protocol::Key;
 
 use super::bodies;
-use super::delta::Fact;
+use super::delta::{Fact, PROCESS_ID};
 use crate::batch::Batch;
 use crate::limits::ROWS_BACKFILLED;
+use crate::schema::row::Id;
 
 /// The key of a count: definition, element id (empty for process instances) and state.
 type Name<'a> = (Key, &'a str, i64);
 
 /// The definition, element id and state of a stored row.
-type Stored = (Option<Key>, Option<String>, Option<u8>);
+type Stored = (Option<Key>, Option<Id>, Option<u8>);
 
 /// The state of a row whose events had none.
 const UNKNOWN: i64 = -1;
@@ -78,7 +79,7 @@ const ELEMENT: &str = "SELECT definition, element_id, state FROM element_instanc
 
 pub(crate) fn name(Fact { definition, element_id, state, .. }: Fact<'_>) -> Name<'_> {
     let state = state.map_or(UNKNOWN, i64::from);
-    (definition.unwrap_or_default(), element_id.unwrap_or_default(), state)
+    (definition.unwrap_or_default(), element_id.unwrap_or(PROCESS_ID), state)
 }
 
 fn counted_from(connection: &Connection) -> rusqlite::Result<Key> {
@@ -146,7 +147,6 @@ mod tests {
     use crate::database::Database;
     use crate::request::StatisticQuery;
     use crate::retention::deletion;
-    use crate::schema::row::Id;
     use crate::search::count;
     use crate::statistic::{ELEMENTS, Group, INSTANCES_BY_PROCESS, Statistic};
 

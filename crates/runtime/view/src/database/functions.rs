@@ -8,14 +8,13 @@ use rusqlite::types::ValueRef;
 use rusqlite::{Connection, Error};
 use skep_search::{Cell, Condition};
 
-use crate::entity::{add_word, cause};
+use crate::entity::cause;
 use crate::pseudonym;
 use crate::term;
 
 /// Registers the functions on a connection.
 pub(crate) fn add(connection: &Connection) -> rusqlite::Result<()> {
     let flags = FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC;
-    connection.create_scalar_function("words", 2, flags, words)?;
     // Triggers use it.
     connection.create_scalar_function("term", 2, flags | FunctionFlags::SQLITE_INNOCUOUS, sum)?;
     connection.create_scalar_function("variables_with", 2, flags, variables_with)?;
@@ -114,19 +113,6 @@ fn cause_hash(context: &Context<'_>) -> rusqlite::Result<i64> {
 fn common_message(context: &Context<'_>) -> rusqlite::Result<String> {
     let text = |index| context.get_raw(index).as_str().unwrap_or_default();
     Ok(cause::common_message(text(0), text(1)))
-}
-
-/// `words(known, more)`: the union of two space-separated lists, either of which may be NULL.
-fn words(context: &Context<'_>) -> rusqlite::Result<Option<String>> {
-    let known: Option<String> = context.get(0)?;
-    let more: Option<String> = context.get(1)?;
-    let (Some(mut known), Some(more)) = (known.clone(), more.clone()) else {
-        return Ok(known.or(more));
-    };
-    for word in more.split(' ') {
-        add_word(&mut known, word);
-    }
-    Ok(Some(known))
 }
 
 /// The encoded condition in an argument, decoded once for each statement.

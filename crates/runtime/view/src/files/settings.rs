@@ -14,7 +14,6 @@ use crate::error::ViewError;
 /// # Errors
 /// When SQLite cannot be initialized.
 pub fn limit_cache_memory(bytes: u64) -> Result<(), ViewError> {
-    checksum::configure();
     Ok(Connection::open_in_memory()?.pragma_update(None, "soft_heap_limit", bytes)?)
 }
 

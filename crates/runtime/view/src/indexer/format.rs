@@ -14,7 +14,7 @@ use crate::retention::erasure::{ErasureState, set_erases_documents};
 impl Indexer<'_> {
     /// Brings the database to schema 6 at feature level 4, and to 7 at level 5. Not when it is opened: a broker with a new
     /// disk knows the cluster's level only once it has entries.
-    pub(super) fn start_packing(&self) -> Result<(), ViewError> {
+    pub(super) fn advance_schema(&self) -> Result<(), ViewError> {
         let database = &self.partition.database;
         if !database.packs_rows()
             && self.place.position > 0
@@ -41,7 +41,7 @@ impl Indexer<'_> {
         let is_rollback_over =
             database.allows_rollback() && self.view.feature_level() > FeatureLevel::V1;
         let ended = if is_rollback_over { database.end_rollback() } else { Ok(()) };
-        match ended.and_then(|()| self.start_packing()) {
+        match ended.and_then(|()| self.advance_schema()) {
             // It must not keep the log from being read; the next maintenance tries again.
             Err(error) if error.is_no_space() => {}
             upgraded => upgraded?,

@@ -26,7 +26,7 @@ impl Indexer<'_> {
         self.upgrade = None;
         self.maintenance.abandon_erasure();
         if let Some(peers) = self.view.peers() {
-            self.start_packing()?;
+            self.advance_schema()?;
             let mut coverage = self.partition.coverage_with_gap(place.position)?;
             if self.partition.database.since()?.is_none() {
                 // An empty database has nothing to lose.

@@ -1,4 +1,6 @@
 //! Background maintenance, in small steps between writes: retention, erasure, eviction, compaction, backfills and indexes.
+//!
+//! Its statements have `LIMIT +?`, because SQLite compiles a statement again whenever a plain `LIMIT ?` is bound.
 
 use std::sync::Arc;
 
@@ -46,6 +48,8 @@ pub(crate) struct Maintenance {
     is_indexed: bool,
     /// The warning about eviction has been logged.
     is_warned: bool,
+    /// The last pass failed for lack of disk space, which has been logged.
+    lacks_space: bool,
     incomplete: Gauge,
     bytes: Gauge,
 }
@@ -69,6 +73,7 @@ impl Maintenance {
             zones: ZoneBackfill::new(number),
             is_indexed: false,
             is_warned: false,
+            lacks_space: false,
             incomplete: gauge!("skep_view_incomplete", "partition" => number.to_string()),
             bytes: gauge!("skep_view_bytes", "partition" => number.to_string()),
         })
@@ -126,11 +131,22 @@ impl Maintenance {
         let is_more = match self.maintain() {
             // Maintenance that finds no room must not keep the log from being read.
             Err(error) if error.is_no_space() => {
+                if !std::mem::replace(&mut self.lacks_space, true) {
+                    tracing::warn!(
+                        partition = self.partition.number,
+                        %error,
+                        free_mb = self.view.free_bytes() / 1_000_000,
+                        "the view's maintenance has no disk space, so retention and erasure wait; free some space"
+                    );
+                }
                 self.expiry.rescan();
                 self.abandon_erasure();
                 self.view.release_ballast()
             }
-            done => done?,
+            done => {
+                self.lacks_space = false;
+                done?
+            }
         };
         *self.partition.expiry.lock() = self.expiry.status();
         self.report()?;

@@ -398,7 +398,7 @@ impl<'a> Indexer<'a> {
             return Ok(());
         }
         self.view.release_snapshots(&self.partition, false);
-        self.start_packing()?;
+        self.advance_schema()?;
         let (batch, written) = self.take_batch();
         self.partition.write(&batch, written)?;
         self.batch = batch.recycled();

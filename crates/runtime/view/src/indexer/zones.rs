@@ -34,7 +34,10 @@ impl ZoneBackfill {
         self.ratio.set(ratio);
         let (partition, is_more) = (self.partition, ratio < 1.0);
         if !is_more && self.logged.take().is_some() {
-            tracing::info!(partition, "the history is summarised, and all searches are quick now");
+            tracing::info!(
+                partition,
+                "the history is summarised, so searches by keys, states and dates are quick"
+            );
         } else if is_more && self.logged.is_none_or(|it| it.elapsed() >= BACKFILL_LOG_PAUSE) {
             self.logged = Some(Instant::now());
             let percent = (ratio * 100.0).floor();

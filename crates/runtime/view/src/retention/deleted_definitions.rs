@@ -22,7 +22,7 @@ const OF_DEFINITION: &[&str] = &[
 ];
 
 const DECISION_INSTANCES: &str = "DELETE FROM decision_instance WHERE rowid IN (SELECT i.rowid
-    FROM decision_definition d CROSS JOIN decision_instance i ON i.decision = d.key WHERE d.requirements = ? LIMIT ?)";
+    FROM decision_definition d CROSS JOIN decision_instance i ON i.decision = d.key WHERE d.requirements = ? LIMIT +?)";
 
 /// Deletes a definition and the first slice of its instances.
 pub(crate) fn delete(transaction: &Transaction<'_>, key: Key) -> rusqlite::Result<()> {
@@ -50,7 +50,7 @@ fn delete_slice(
     instances_max: usize,
 ) -> rusqlite::Result<()> {
     let mut ended = transaction.prepare_cached(
-        "SELECT key FROM process_instance WHERE definition = ? AND +ended IS NOT NULL LIMIT ?",
+        "SELECT key FROM process_instance WHERE definition = ? AND +ended IS NOT NULL LIMIT +?",
     )?;
     let instances = ended
         .query_map((key, instances_max), |row| row.get(0))?

@@ -41,7 +41,7 @@ const OF_INSTANCES: &[(&str, &str)] = &[
 /// `?1` is the cutoff in milliseconds, `?2` the maximum number of rows.
 const STANDALONE: &[&str] = &[
     "DELETE FROM batch_item WHERE rowid IN (SELECT i.rowid FROM batch_operation o JOIN batch_item i ON i.operation = o.key
-       WHERE o.ended < ?1 AND NOT EXISTS (SELECT 1 FROM retention_postponed WHERE key = o.key AND time >= ?1) LIMIT ?2)",
+       WHERE o.ended < ?1 AND NOT EXISTS (SELECT 1 FROM retention_postponed WHERE key = o.key AND time >= ?1) LIMIT +?2)",
     "DELETE FROM batch_operation WHERE ended < ?1 AND ?2 > 0
        AND NOT EXISTS (SELECT 1 FROM retention_postponed WHERE key = batch_operation.key AND time >= ?1)
        AND NOT EXISTS (SELECT 1 FROM batch_item WHERE operation = batch_operation.key)",
@@ -96,7 +96,7 @@ pub(crate) fn delete_all(
 
 /// The number of doomed instances, up to `max`.
 pub(crate) fn backlog(transaction: &Transaction<'_>, max: usize) -> rusqlite::Result<usize> {
-    let sql = "SELECT count(*) FROM (SELECT 1 FROM doomed LIMIT ?)";
+    let sql = "SELECT count(*) FROM (SELECT 1 FROM doomed LIMIT +?)";
     transaction.prepare_cached(sql)?.query_row([max], |row| row.get(0))
 }
 
@@ -110,7 +110,7 @@ pub(crate) fn delete_evaluation(transaction: &Transaction<'_>, key: Key) -> rusq
 pub(crate) fn evict(transaction: &Transaction<'_>, count: usize) -> rusqlite::Result<usize> {
     let mut oldest = transaction.prepare_cached(
         "SELECT key, ended FROM process_instance
-         WHERE ended IS NOT NULL AND coalesce(parent, 0) = 0 ORDER BY ended LIMIT ?",
+         WHERE ended IS NOT NULL AND coalesce(parent, 0) = 0 ORDER BY ended LIMIT +?",
     )?;
     let expired = oldest
         .query_map([count], |row| Ok((row.get(0)?, row.get(1)?)))?
@@ -167,7 +167,7 @@ pub(crate) fn expire_audit_log(
     rows_max: usize,
 ) -> rusqlite::Result<usize> {
     let sql = "DELETE FROM audit_log WHERE key IN (SELECT key FROM audit_log a WHERE time < ?1
-        AND NOT EXISTS (SELECT 1 FROM retention_postponed WHERE key = a.key AND time >= ?1) LIMIT ?2)";
+        AND NOT EXISTS (SELECT 1 FROM retention_postponed WHERE key = a.key AND time >= ?1) LIMIT +?2)";
     transaction.prepare_cached(sql)?.execute((before, rows_max))
 }
 
@@ -178,7 +178,7 @@ pub(crate) fn sweep(transaction: &Transaction<'_>, rows_max: usize) -> rusqlite:
         removed += sweep_range(transaction, instances, rows_max)?;
     }
     let mut next = transaction.prepare_cached(
-        "SELECT min(instance), max(instance) FROM (SELECT instance FROM doomed ORDER BY instance LIMIT ?)",
+        "SELECT min(instance), max(instance) FROM (SELECT instance FROM doomed ORDER BY instance LIMIT +?)",
     )?;
     while removed < rows_max {
         let count = INSTANCES_SWEPT_AT_ONCE.min(rows_max - removed);
@@ -204,7 +204,7 @@ fn sweep_range(
         }
         let sql = format!(
             "DELETE FROM {table} WHERE rowid IN (SELECT t.rowid FROM doomed d CROSS JOIN {table} t
-               ON t.{column} = d.instance AND t.{column} != 0 WHERE d.instance BETWEEN ?1 AND ?2 LIMIT ?3)"
+               ON t.{column} = d.instance AND t.{column} != 0 WHERE d.instance BETWEEN ?1 AND ?2 LIMIT +?3)"
         );
         removed += transaction.prepare_cached(&sql)?.execute((first, last, rows_max - removed))?;
         if removed >= rows_max {

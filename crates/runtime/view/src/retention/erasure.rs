@@ -113,7 +113,7 @@ pub(crate) fn deleted(
     after: Key,
     count: usize,
 ) -> rusqlite::Result<Vec<Key>> {
-    let sql = "SELECT key FROM deleted_instance WHERE sweep <= ? AND key > ? ORDER BY key LIMIT ?";
+    let sql = "SELECT key FROM deleted_instance WHERE sweep <= ? AND key > ? ORDER BY key LIMIT +?";
     connection.prepare_cached(sql)?.query_map((sweeps, after, count), |row| row.get(0))?.collect()
 }
 

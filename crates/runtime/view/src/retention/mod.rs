@@ -87,7 +87,7 @@ const ROOT_INSTANCES: &str = concat!(
     ", ''), iif(?5, (SELECT id FROM process_definition WHERE key = i.definition), NULL),
      EXISTS (SELECT 1 FROM retention_origin WHERE key = i.key) FROM process_instance i
      WHERE i.ended IS NOT NULL AND coalesce(i.parent, 0) = 0 AND i.ended < ?1 AND (i.ended, i.key) > (?2, ?3)
-     ORDER BY i.ended, i.key LIMIT ?4"
+     ORDER BY i.ended, i.key LIMIT +?4"
 );
 
 /// Like [`ROOT_INSTANCES`], for those with an [`origin`].
@@ -96,7 +96,7 @@ const ORIGINS: &str = concat!(
     tenant_of!("o.definition"),
     ", ''), iif(?5, (SELECT id FROM process_definition WHERE key = o.definition), NULL), 0
      FROM retention_origin o CROSS JOIN process_instance i ON i.key = o.key
-     WHERE o.ended < ?1 AND (o.ended, o.key) > (?2, ?3) ORDER BY o.ended, o.key LIMIT ?4"
+     WHERE o.ended < ?1 AND (o.ended, o.key) > (?2, ?3) ORDER BY o.ended, o.key LIMIT +?4"
 );
 
 /// Like [`ROOT_INSTANCES`], for decisions that no process evaluated.
@@ -104,7 +104,7 @@ const STANDALONE_DECISIONS: &str = concat!(
     "SELECT i.rowid, i.evaluated, iif(?5, ",
     tenant_of!("i.decision"),
     ", ''), NULL, EXISTS (SELECT 1 FROM retention_postponed WHERE key = i.evaluation) FROM decision_instance i
-     WHERE i.instance = 0 AND i.evaluated < ?1 AND (i.evaluated, i.rowid) > (?2, ?3) ORDER BY i.evaluated, i.rowid LIMIT ?4"
+     WHERE i.instance = 0 AND i.evaluated < ?1 AND (i.evaluated, i.rowid) > (?2, ?3) ORDER BY i.evaluated, i.rowid LIMIT +?4"
 );
 
 /// Like [`STANDALONE_DECISIONS`], for those that are postponed.
@@ -112,7 +112,7 @@ const POSTPONED_DECISIONS: &str = concat!(
     "SELECT i.rowid, p.time, iif(?5, ",
     tenant_of!("i.decision"),
     ", ''), NULL, 0 FROM retention_postponed p CROSS JOIN decision_instance i ON i.evaluation = p.key
-     WHERE p.time < ?1 AND p.time >= ?2 AND (p.time, i.rowid) > (?2, ?3) ORDER BY p.time, i.rowid LIMIT ?4"
+     WHERE p.time < ?1 AND p.time >= ?2 AND (p.time, i.rowid) > (?2, ?3) ORDER BY p.time, i.rowid LIMIT +?4"
 );
 
 const DECISIONS: [&str; 2] = [STANDALONE_DECISIONS, POSTPONED_DECISIONS];

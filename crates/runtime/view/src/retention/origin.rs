@@ -95,7 +95,7 @@ pub(super) fn expire_standalone(
     before: i64,
     rows_max: usize,
 ) -> rusqlite::Result<usize> {
-    let sql = "DELETE FROM retention_postponed WHERE key IN (SELECT key FROM retention_postponed WHERE time < ? LIMIT ?)";
+    let sql = "DELETE FROM retention_postponed WHERE key IN (SELECT key FROM retention_postponed WHERE time < ? LIMIT +?)";
     transaction.prepare_cached(sql)?.execute((before, rows_max))
 }
 

@@ -105,24 +105,14 @@ pub(crate) trait Row: Default {
         Ok(())
     }
 
-    /// The upsert statement. Merging flows calls a function, for which SQLite copies every page that the statement changes to
-    /// a statement journal.
-    fn upsert(merges_flows: bool) -> String {
-        let columns = Self::COLUMNS;
-        let added = columns.iter().map(|column| {
-            let table = Self::TABLE;
-            match *column {
-                // A batch has only the flows that were taken during it.
-                "flows" if merges_flows => {
-                    format!("{column} = words({table}.{column}, excluded.{column})")
-                }
-                _ => format!("{column} = coalesce(excluded.{column}, {table}.{column})"),
-            }
-        });
+    /// The upsert statement.
+    fn upsert() -> String {
+        let (table, columns) = (Self::TABLE, Self::COLUMNS);
+        let added =
+            columns.iter().map(|it| format!("{it} = coalesce(excluded.{it}, {table}.{it})"));
         format!(
             // With `OR FAIL`, SQLite keeps no statement journal. An error rolls the whole transaction back.
-            "INSERT OR FAIL INTO {} (key, {}) VALUES $rows ON CONFLICT (key) DO UPDATE SET {}",
-            Self::TABLE,
+            "INSERT OR FAIL INTO {table} (key, {}) VALUES $rows ON CONFLICT (key) DO UPDATE SET {}",
             columns.join(", "),
             added.collect::<Vec<_>>().join(", ")
         )
@@ -256,7 +246,7 @@ mod tests {
         connection.execute_batch(older).unwrap();
         Note::add_columns(&connection).unwrap();
         let transaction = connection.transaction().unwrap();
-        write(&transaction, &Note::upsert(false), 3, [2].into_iter(), |parameters, key| {
+        write(&transaction, &Note::upsert(), 3, [2].into_iter(), |parameters, key| {
             parameters.bind(&key)?;
             Note::default().copy("new").bind(parameters)
         })

@@ -52,7 +52,7 @@ impl Compactor {
 fn begin(transaction: &Transaction<'_>) -> rusqlite::Result<Option<Merge>> {
     let level = level_of(RUN_TERMS_MIN);
     let mut full = transaction
-        .prepare_cached("SELECT id FROM term_run WHERE level = ? ORDER BY id LIMIT ?")?;
+        .prepare_cached("SELECT id FROM term_run WHERE level = ? ORDER BY id LIMIT +?")?;
     let full = full.query_map((level, RUNS_MERGED), |row| row.get(0))?;
     let full = full.collect::<rusqlite::Result<Vec<i64>>>()?;
     if full.len() < RUNS_MERGED {

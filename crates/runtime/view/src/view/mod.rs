@@ -99,7 +99,6 @@ impl View {
     /// Like [`Self::new`], with other settings than the defaults.
     #[must_use]
     pub fn keeping(location: DatabaseLocation, config: ViewConfig) -> Self {
-        files::checksum::configure();
         let ballast = match &location {
             // The disk of a simulation is not the one that this folder is on.
             DatabaseLocation::Folder(folder) if !skep_env::simulation::is_active() => {

@@ -1,13 +1,15 @@
 //! Stores a batch. The order of the statements matters: several read rows that others write.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use rusqlite::{ToSql, Transaction};
+use rusqlite::{OptionalExtension, ToSql, Transaction};
 use skep_protocol::Key;
 
 use super::{agents, audit_entries, packing, steps, task_snapshot, tenants};
 use crate::aggregate::{bodies, documents, job_assignments, rollups, states};
 use crate::batch::{Batch, Watermark};
+use crate::entity::add_word;
 use crate::entity::state::{SubscriptionKind, SubscriptionState};
 use crate::limits::{ROWS_PER_DELETION, ROWS_SWEPT_MIN};
 use crate::retention::{deleted_definitions, deletion, purge, rules};
@@ -67,9 +69,9 @@ fn write_rows(
     rows(transaction, &batch.process_definitions)?;
     write_process_instances(transaction, batch)?;
     let (elements, jobs) = packing::pack(transaction, batch, packs_rows)?;
-    upsert(transaction, elements.into_iter(), false)?;
+    upsert(transaction, elements.into_iter())?;
     rows(transaction, &batch.incidents)?;
-    upsert(transaction, jobs.into_iter(), false)?;
+    upsert(transaction, jobs.into_iter())?;
     rows(transaction, &batch.user_tasks)?;
     rows(transaction, &batch.decision_requirements)?;
     rows(transaction, &batch.decision_definitions)?;
@@ -106,19 +108,28 @@ fn write_rows(
     Ok(())
 }
 
-/// Only instances that are already stored can have flows to merge.
+/// A batch has only the flows that were taken during it, so those of stored instances are merged.
 fn write_process_instances(transaction: &Transaction<'_>, batch: &Batch) -> rusqlite::Result<()> {
     if batch.process_instances.is_empty() {
         return Ok(());
     }
     let last = "SELECT coalesce(max(key), 0) FROM process_instance";
     let last: Key = transaction.prepare_cached(last)?.query_row([], |row| row.get(0))?;
-    let (merged, plain): (Vec<_>, Vec<_>) = batch
-        .process_instances
-        .range(0..)
-        .partition(|(key, it)| **key <= last && it.flows.is_some());
-    upsert(transaction, merged.into_iter(), true)?;
-    upsert(transaction, plain.into_iter(), false)
+    let mut select =
+        transaction.prepare_cached("SELECT flows FROM process_instance WHERE key = ?")?;
+    let mut rows = Vec::with_capacity(batch.process_instances.len());
+    for (key, row) in batch.process_instances.range(0..) {
+        let mut merged = Cow::Borrowed(row);
+        if *key <= last
+            && let Some(taken) = &row.flows
+            && let Some(Some(mut flows)) = select.query_row([key], |it| it.get(0)).optional()?
+        {
+            taken.split(' ').for_each(|flow| add_word(&mut flows, flow));
+            merged.to_mut().flows = Some(flows);
+        }
+        rows.push((key, merged));
+    }
+    upsert(transaction, rows.iter().map(|(key, row)| (*key, row.as_ref())))
 }
 
 fn close_starts(transaction: &Transaction<'_>, batch: &Batch) -> rusqlite::Result<()> {
@@ -168,18 +179,17 @@ fn rows<K: ToSql, R: Row>(
     transaction: &Transaction<'_>,
     rows: &BTreeMap<K, R>,
 ) -> rusqlite::Result<()> {
-    upsert(transaction, rows.iter(), false)
+    upsert(transaction, rows.iter())
 }
 
 fn upsert<'a, K: ToSql + 'a, R: Row + 'a>(
     transaction: &Transaction<'_>,
     rows: impl ExactSizeIterator<Item = (&'a K, &'a R)>,
-    merges_flows: bool,
 ) -> rusqlite::Result<()> {
     if rows.len() == 0 {
         return Ok(());
     }
-    let (sql, columns) = (R::upsert(merges_flows), 1 + R::COLUMNS.len());
+    let (sql, columns) = (R::upsert(), 1 + R::COLUMNS.len());
     row::write(transaction, &sql, columns, rows, |parameters, (key, row)| {
         parameters.bind(key)?;
         row.bind(parameters)

@@ -79,10 +79,8 @@ pub(crate) fn step(connection: &Connection, mut rows_left: usize) -> rusqlite::R
             "SELECT {note} FROM {rows} {alias} WHERE {key} >= ? AND {key} < ? AND {condition}"
         );
         let mut select = connection.prepare_cached(&sql)?;
-        for row in select.query_map((first << ZONE_KEY_BITS, end), |_| Ok(()))? {
-            row?;
-            rows_left = rows_left.saturating_sub(weight);
-        }
+        let noted: usize = select.query_row((first << ZONE_KEY_BITS, end), |row| row.get(0))?;
+        rows_left = rows_left.saturating_sub(noted * weight);
         let sql = "UPDATE zone_progress SET first_zone = ? WHERE source = ?";
         connection.prepare_cached(sql)?.execute((first, source.number))?;
         has_worked = true;

@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use rusqlite::functions::FunctionFlags;
+use rusqlite::functions::{Aggregate, Context, FunctionFlags};
 use rusqlite::types::ValueRef;
 use rusqlite::{Connection, Transaction};
 
@@ -128,15 +128,19 @@ enum Place {
     NonZero(usize),
 }
 
+/// The arguments of a fact of the form `nullif(column, constant)`.
+fn nullif_arguments(fact: &str) -> Option<(&str, &str)> {
+    fact.strip_prefix("nullif(")?.strip_suffix(')')?.split_once(", ")
+}
+
 fn places(source: &Source, table: &Table) -> Vec<Place> {
     let column = |sql: &str| table.column(&sql[source.alias.len() + 1..]);
-    let place =
-        |sql: String| match sql.strip_prefix("nullif(").and_then(|it| it.strip_suffix(", 0)")) {
-            Some(sql) => Place::NonZero(column(sql)),
-            None if sql == "NULL" => Place::Null,
-            None if sql == source.key => Place::Key,
-            None => Place::Column(column(&sql)),
-        };
+    let place = |sql: String| match nullif_arguments(&sql) {
+        Some((sql, "0")) => Place::NonZero(column(sql)),
+        _ if sql == "NULL" => Place::Null,
+        _ if sql == source.key => Place::Key,
+        _ => Place::Column(column(&sql)),
+    };
     source.facts().into_iter().map(place).collect()
 }
 
@@ -166,28 +170,49 @@ pub(crate) fn note_unpacked(table: &Table, row: PackedRow<'_>) -> rusqlite::Resu
     note_packed(table, -1, row.key(), |column| row.value(column))
 }
 
-/// The SQL that reports a row of a source.
+/// The SQL function `note_row(source, sign, facts...)`, which returns the number of rows that it has reported.
+///
+/// It is an aggregate, because SQLite copies each changed page to a statement journal if a trigger calls a scalar function.
+/// That is not needed, since an error rolls the whole transaction back.
+struct NoteRow;
+
+impl Aggregate<usize, usize> for NoteRow {
+    fn init(&self, _: &mut Context<'_>) -> rusqlite::Result<usize> {
+        Ok(0)
+    }
+
+    fn step(&self, call: &mut Context<'_>, rows: &mut usize) -> rusqlite::Result<()> {
+        let (source, sign) = (SOURCES[call.get::<usize>(0)?], call.get(1)?);
+        *rows += 1;
+        with(|changes| changes.add(source, sign, call.len() - 2, |index| call.get_raw(index + 2)))
+    }
+
+    fn finalize(&self, _: &mut Context<'_>, rows: Option<usize>) -> rusqlite::Result<usize> {
+        Ok(rows.unwrap_or(0))
+    }
+}
+
+/// The call of [`NoteRow`] for the rows of a source.
 pub(super) fn note_sql(source: &Source, sign: i64, facts: &[String]) -> String {
     format!("note_row({}, {sign}, {})", source.number, facts.join(", "))
 }
 
 /// Makes a writing connection report the changes of plain rows.
 pub(crate) fn add_triggers(connection: &Connection) -> rusqlite::Result<()> {
-    connection.create_scalar_function("note_row", -1, FunctionFlags::SQLITE_UTF8, |call| {
-        let (source, sign) = (SOURCES[call.get::<usize>(0)?], call.get(1)?);
-        with(|changes| changes.add(source, sign, call.len() - 2, |index| call.get_raw(index + 2)))?;
-        Ok(true)
-    })?;
+    connection.create_aggregate_function("note_row", -1, FunctionFlags::SQLITE_UTF8, NoteRow)?;
     for source in SOURCES {
         let Source { table, alias, condition, .. } = source;
         let of = |row: &str, sql: &str| sql.replace(&format!("{alias}."), &format!("{row}."));
+        // Unlike `iif`, `nullif` is a call of a scalar function.
+        let inline = |fact: String| match nullif_arguments(&fact) {
+            Some((column, constant)) => format!("iif({column} = {constant}, NULL, {column})"),
+            None => fact,
+        };
+        let facts: Vec<String> = source.facts().into_iter().map(inline).collect();
         let [remove, add] = [("old", -1), ("new", 1)].map(|(row, sign)| {
-            of(
-                row,
-                &format!("SELECT {} WHERE {condition};", note_sql(source, sign, &source.facts())),
-            )
+            of(row, &format!("SELECT {} WHERE {condition};", note_sql(source, sign, &facts)))
         });
-        let facts = format!("({}, {condition})", source.facts().join(", "));
+        let facts = format!("({}, {condition})", facts.join(", "));
         let (before, after) = (of("old", &facts), of("new", &facts));
         connection.execute_batch(&format!(
             "CREATE TEMP TRIGGER IF NOT EXISTS {table}_inserted AFTER INSERT ON {table} BEGIN {add} END;

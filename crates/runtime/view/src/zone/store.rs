@@ -1,8 +1,10 @@
 //! Applies the changes of a transaction to the nodes of both trees.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
-use rusqlite::{Connection, OptionalExtension, params_from_iter};
+use rusqlite::{CachedStatement, Connection, OptionalExtension, params_from_iter};
 
 use super::changes::{Change, Changes};
 use super::source::{self, INSTANCES, SOURCES, Source};
@@ -27,14 +29,15 @@ pub(super) fn apply(connection: &Connection, changes: Changes) -> rusqlite::Resu
     }
     let instances = INSTANCES.number;
     tally.apply(connection, &numbers, first_zones[instances], &mut leaves[instances])?;
+    let mut writer = NodeWriter::new(connection)?;
     for (source, leaves) in SOURCES.into_iter().zip(leaves) {
         let mut nodes = BTreeMap::new();
         for (leaf, change) in &leaves {
-            leaf.nodes().for_each(|node| merge(&mut nodes, node, change));
+            leaf.nodes().for_each(|node| merge(&mut nodes, node, Cow::Borrowed(change)));
         }
         // Children first.
         while let Some((node, change)) = nodes.pop_last() {
-            if !write(connection, source, node, &change)? {
+            if !writer.write(source, node, &change)? {
                 tracing::error!(
                     entity = source.entity.name,
                     "the view's zone maps disagree with its rows, and are built again; please report this"
@@ -42,7 +45,9 @@ pub(super) fn apply(connection: &Connection, changes: Changes) -> rusqlite::Resu
                 debug_assert!(false, "{node:?} of {} has too few rows", source.entity.name);
                 return backfill::restart(connection);
             }
-            node.parent().into_iter().for_each(|parent| merge(&mut nodes, parent, &change));
+            if let Some(parent) = node.parent() {
+                merge(&mut nodes, parent, change);
+            }
         }
     }
     Ok(())
@@ -59,53 +64,65 @@ fn renumbered(counters: &Counters, numbers: &[u32]) -> Counters {
     result
 }
 
-fn merge(nodes: &mut BTreeMap<NodeId, Change>, node: NodeId, change: &Change) {
-    let add = |known: &mut Change| {
-        known.summary.merge(&change.summary);
-        known.erased.merge(&change.erased);
-    };
-    nodes.entry(node).and_modify(add).or_insert_with(|| change.clone());
+fn merge<'a>(nodes: &mut BTreeMap<NodeId, Cow<'a, Change>>, node: NodeId, change: Cow<'a, Change>) {
+    match nodes.entry(node) {
+        Entry::Vacant(entry) => _ = entry.insert(change),
+        Entry::Occupied(entry) => {
+            let known = entry.into_mut().to_mut();
+            known.summary.merge(&change.summary);
+            known.erased.merge(&change.erased);
+        }
+    }
 }
 
 const NODE: &str = "zone WHERE source = ? AND level = ? AND parent = ? AND definition = ? AND state = ? AND id = ?";
 
-/// Changes one node. False if that removes more than it has.
-fn write(
-    connection: &Connection,
-    source: &Source,
-    node: NodeId,
-    change: &Change,
-) -> rusqlite::Result<bool> {
-    let (definition, state) = node.group.stored();
-    let key = (source.number, node.level, node.parent, definition, state, node.id);
-    let stored = connection
-        .prepare_cached(&["SELECT summary FROM ", NODE].concat())?
-        .query_row(key, |row| Summary::decode(row.get_ref(0)?.as_blob()?, source.bounds()));
-    let mut summary = stored.optional()?.unwrap_or_else(|| Summary::new(source.bounds()));
-    summary.merge(&change.summary);
-    let is_impossible = |(_, count): (Label, i64)| count < 0 || summary.count == 0;
-    if summary.count < 0 || summary.counters.iter().any(is_impossible) {
-        return Ok(false);
+/// The statements and the buffer that all nodes of a transaction share.
+struct NodeWriter<'a> {
+    connection: &'a Connection,
+    select: CachedStatement<'a>,
+    upsert: CachedStatement<'a>,
+    bytes: Vec<u8>,
+}
+
+impl<'a> NodeWriter<'a> {
+    fn new(connection: &'a Connection) -> rusqlite::Result<Self> {
+        let select = connection.prepare_cached(&["SELECT summary FROM ", NODE].concat())?;
+        let upsert = connection.prepare_cached("REPLACE INTO zone VALUES (?, ?, ?, ?, ?, ?, ?)")?;
+        Ok(Self { connection, select, upsert, bytes: Vec::new() })
     }
-    if summary.count == 0 {
-        connection.prepare_cached(&["DELETE FROM ", NODE].concat())?.execute(key)?;
-        return Ok(true);
+
+    /// Changes one node. False if that removes more than it has.
+    fn write(&mut self, source: &Source, node: NodeId, change: &Change) -> rusqlite::Result<bool> {
+        let Self { connection, select, upsert, bytes } = self;
+        let (definition, state) = node.group.stored();
+        let key = (source.number, node.level, node.parent, definition, state, node.id);
+        let stored = select
+            .query_row(key, |row| Summary::decode(row.get_ref(0)?.as_blob()?, source.bounds()));
+        let mut summary = stored.optional()?.unwrap_or_else(|| Summary::new(source.bounds()));
+        summary.merge(&change.summary);
+        let is_impossible = |(_, count): (Label, i64)| count < 0 || summary.count == 0;
+        if summary.count < 0 || summary.counters.iter().any(is_impossible) {
+            return Ok(false);
+        }
+        if summary.count == 0 {
+            connection.prepare_cached(&["DELETE FROM ", NODE].concat())?.execute(key)?;
+            return Ok(true);
+        }
+        if let Some((least, greatest)) = &change.erased.range
+            && let Some(index) = source.erased_bound()
+            && summary.bounds[index]
+                .range
+                .as_ref()
+                .is_some_and(|it| *least <= it.0 || *greatest >= it.1)
+        {
+            summary.bounds[index] = tight_bound(connection, source, node, summary.keys(), index)?;
+        }
+        bytes.clear();
+        summary.encode(bytes);
+        upsert.execute((key.0, key.1, key.2, key.3, key.4, key.5, &*bytes))?;
+        Ok(true)
     }
-    if let Some((least, greatest)) = &change.erased.range
-        && let Some(index) = source.erased_bound()
-        && summary.bounds[index]
-            .range
-            .as_ref()
-            .is_some_and(|it| *least <= it.0 || *greatest >= it.1)
-    {
-        summary.bounds[index] = tight_bound(connection, source, node, summary.keys(), index)?;
-    }
-    let mut bytes = Vec::with_capacity(256);
-    summary.encode(&mut bytes);
-    let mut replace =
-        connection.prepare_cached("REPLACE INTO zone VALUES (?, ?, ?, ?, ?, ?, ?)")?;
-    replace.execute((key.0, key.1, key.2, key.3, key.4, key.5, bytes))?;
-    Ok(true)
 }
 
 /// A bound of a node as its rows or its children give it.

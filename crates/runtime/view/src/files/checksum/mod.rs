@@ -11,9 +11,7 @@ mod buffers;
 mod scrub;
 mod vfs;
 
-pub(crate) use vfs::{
-    configure, open, read_page, request_checksums, reset_cache, set_temporary_folder,
-};
+pub(crate) use vfs::{open, read_page, request_checksums, reset_cache, set_temporary_folder};
 
 /// Reserved bytes of a page. Two bits are set, so that one flipped bit in the header cannot turn verification off.
 const RESERVED_BYTES: u8 = 12;

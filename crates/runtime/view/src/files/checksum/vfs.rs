@@ -16,8 +16,8 @@ mod tests;
 
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::path::Path;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicPtr, Ordering};
-use std::sync::{Once, OnceLock};
 use std::{ptr, slice};
 
 use rusqlite::ffi::{self, SQLITE_OK, sqlite3_file, sqlite3_io_methods, sqlite3_vfs};
@@ -29,7 +29,6 @@ use super::scrub::scrub;
 use super::{
     FRAME_HEADER_BYTES, RESERVED_BYTES, is_enabled, is_frame_intact, is_sealed, seal, seal_for_wal,
 };
-use crate::limits::STATEMENT_JOURNAL_BYTES;
 
 const NAME: &CStr = c"skep-checksums";
 
@@ -42,24 +41,13 @@ static BASE: AtomicPtr<sqlite3_vfs> = AtomicPtr::new(ptr::null_mut());
 /// Opens a database file through the shim. A new one needs [`request_checksums`] before its first write.
 pub(crate) fn open(path: &Path, flags: OpenFlags) -> rusqlite::Result<Connection> {
     static REGISTERED: OnceLock<c_int> = OnceLock::new();
-    configure();
     result(*REGISTERED.get_or_init(register))?;
     Connection::open_with_flags_and_vfs(path, flags, NAME)
-}
-
-/// Sets the spill threshold of statement journals. It has no effect after SQLite's first use in the process.
-pub(crate) fn configure() {
-    static CONFIGURED: Once = Once::new();
-    // SAFETY: the option takes one integer. Once SQLite is initialised, the call only returns an error.
-    CONFIGURED.call_once(|| unsafe {
-        ffi::sqlite3_config(ffi::SQLITE_CONFIG_STMTJRNL_SPILL, STATEMENT_JOURNAL_BYTES);
-    });
 }
 
 /// Makes `folder` the first choice for temporary files of all connections. Unlike the pragma, this takes a folder that
 /// does not exist yet.
 pub(crate) fn set_temporary_folder(folder: &CStr) {
-    configure();
     // SAFETY: SQLite reads the variable under this static mutex, and requires a string from its own allocator.
     unsafe {
         let copy = ffi::sqlite3_mprintf(c"%s".as_ptr(), folder.as_ptr());

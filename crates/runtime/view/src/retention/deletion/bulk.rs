@@ -87,7 +87,7 @@ pub(super) fn sweep(
     rows_max: usize,
 ) -> rusqlite::Result<(usize, Option<(Key, Key)>)> {
     let mut doomed =
-        transaction.prepare_cached("SELECT instance FROM doomed ORDER BY instance LIMIT ?")?;
+        transaction.prepare_cached("SELECT instance FROM doomed ORDER BY instance LIMIT +?")?;
     let doomed = doomed.query_map([rows_max], |row| row.get(0))?;
     let doomed = doomed.collect::<rusqlite::Result<Vec<Key>>>()?;
     if !applies(transaction, doomed.len())? {
