@@ -30,13 +30,13 @@ pub(super) fn run(context: Context<'_>, values: Values) -> Result<ViewResponse, 
             search.count_max > response.total || selectivity(entity, search) == Selectivity::Lookup;
         let scans_first = !are_few && is_ordered(entity, search);
         if scans_first {
-            rows(context, values, Plan::OrderedScan, &mut response)?;
+            rows(context, values, PageStrategy::OrderedScan, &mut response)?;
         }
         if !scans_first
             || !response.is_cut && (response.rows.len() as u64) < u64::from(search.limit)
         {
             response.rows.clear();
-            let plan = if are_few { Plan::CollectAndSort } else { Plan::Planner };
+            let plan = if are_few { PageStrategy::CollectAndSort } else { PageStrategy::Planner };
             rows(context, values, plan, &mut response)?;
         }
     }
@@ -89,7 +89,7 @@ fn lowest(
 
 /// How a search finds its page.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Plan {
+enum PageStrategy {
     /// There are few matches: collect all, then sort them.
     CollectAndSort,
     /// There are many matches: scan only the first rows in sort order, which probably hold a full page. Collecting and
@@ -109,13 +109,13 @@ fn is_ordered(entity: &Entity, search: &Search) -> bool {
 fn rows(
     Context { connection, caller, entity, search }: Context<'_>,
     values: Values,
-    plan: Plan,
+    plan: PageStrategy,
     response: &mut ViewResponse,
 ) -> Result<(), ViewError> {
     let mut query = Query::new(connection, caller);
-    query.finds_all = plan == Plan::CollectAndSort;
+    query.finds_all = plan == PageStrategy::CollectAndSort;
     query.select(entity, search, Some(values))?;
-    if plan == Plan::OrderedScan {
+    if plan == PageStrategy::OrderedScan {
         query.first_rows(entity, search)?;
         query.conditions(entity, search)?;
     } else {
@@ -124,7 +124,7 @@ fn rows(
         query.after_cursor(entity, search)?;
     }
     // A unary plus keeps SQLite from scanning the index of the sort order.
-    query.order(entity, search, if plan == Plan::CollectAndSort { "+" } else { "" })?;
+    query.order(entity, search, if plan == PageStrategy::CollectAndSort { "+" } else { "" })?;
     let _ = write!(query.sql, " LIMIT {}", search.limit);
     let mut statement = connection.prepare_cached(&query.sql)?;
     let mut found = statement.query(params_from_iter(query.parameters))?;
