@@ -1,13 +1,16 @@
 //! Blocking work off the async threads, and the bounds on concurrent searches and scans.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 
 use skep_env::simulation;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
+use tokio::time::Instant;
 
 use crate::error::ViewError;
 use crate::limits::{
-    CORES_PER_SCAN, SCANS_MAX, SEARCH_QUEUE_TIMEOUT, SEARCHES_QUEUED_MAX, SEARCHES_RUNNING_MAX,
+    CORES_PER_SCAN, SCAN_PAUSE_FACTOR, SCAN_PAUSE_MAX, SCANS_MAX, SEARCH_QUEUE_TIMEOUT,
+    SEARCHES_QUEUED_MAX, SEARCHES_RUNNING_MAX,
 };
 
 /// Runs work on a blocking thread. A simulation has only one thread.
@@ -57,12 +60,24 @@ pub(crate) fn spawn(work: impl FnOnce() + Send + 'static) {
 pub(crate) struct SearchSlots {
     running: Arc<Semaphore>,
     queued: Semaphore,
+    /// The number of searches that have asked for a slot.
+    arrivals: AtomicU64,
 }
 
 impl SearchSlots {
     pub(crate) fn new() -> Self {
         let running = Arc::new(Semaphore::new(SEARCHES_RUNNING_MAX));
-        Self { running, queued: Semaphore::new(SEARCHES_QUEUED_MAX) }
+        Self { running, queued: Semaphore::new(SEARCHES_QUEUED_MAX), arrivals: AtomicU64::new(0) }
+    }
+
+    /// Awaits a slice of a scan. If searches have arrived meanwhile, it then pauses, so that most of them run undisturbed.
+    pub(crate) async fn throttle<T>(&self, slice: impl Future<Output = T>) -> T {
+        let (started, arrivals) = (Instant::now(), self.arrivals.load(Ordering::Relaxed));
+        let result = slice.await;
+        if self.arrivals.load(Ordering::Relaxed) != arrivals {
+            tokio::time::sleep(SCAN_PAUSE_MAX.min(started.elapsed() * SCAN_PAUSE_FACTOR)).await;
+        }
+        result
     }
 
     /// Waits for a slot for one slice of a scan, which is admitted already.
@@ -72,6 +87,7 @@ impl SearchSlots {
 
     /// Waits for a slot. The search keeps it until it has stopped.
     pub(crate) async fn acquire(&self) -> Result<OwnedSemaphorePermit, ViewError> {
+        self.arrivals.fetch_add(1, Ordering::Relaxed);
         let _queued = self.queued.try_acquire().map_err(|_| ViewError::Overloaded)?;
         let slot = tokio::time::timeout(SEARCH_QUEUE_TIMEOUT, self.running.clone().acquire_owned());
         slot.await.ok().and_then(Result::ok).ok_or(ViewError::Overloaded)
@@ -116,7 +132,27 @@ impl ScanSlots {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_scan_pauses_only_after_a_slice_in_which_a_search_arrived() {
+        let slots = SearchSlots::new();
+        for (slice_ms, has_search, total_ms) in
+            [(30, false, 30), (30, true, 90), (30, false, 30), (60_000, true, 60_200)]
+        {
+            let started = Instant::now();
+            let slice = async {
+                if has_search {
+                    drop(slots.acquire().await);
+                }
+                tokio::time::sleep(Duration::from_millis(slice_ms)).await;
+            };
+            slots.throttle(slice).await;
+            assert_eq!(started.elapsed(), Duration::from_millis(total_ms));
+        }
+    }
 
     #[tokio::test(start_paused = true)]
     async fn searches_queue_for_a_slot_and_are_rejected_beyond_the_queue() {

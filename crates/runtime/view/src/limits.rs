@@ -102,6 +102,13 @@ pub const SCAN_TIME_MAX: Duration = Duration::from_secs(10 * 60);
 /// Scans that a node has in progress, one for each partition that a request covers. Each keeps a list of the zones.
 pub(crate) const SCANS_MAX: usize = 64;
 
+/// Pause after a slice of a scan during which a search began, relative to the slice. Priority alone is not enough: a scan
+/// shares caches and locks with the searches, and often a physical core.
+pub(crate) const SCAN_PAUSE_FACTOR: u32 = 2;
+
+/// The longest such pause. A slice that is one slow statement can take minutes.
+pub(crate) const SCAN_PAUSE_MAX: Duration = Duration::from_millis(200);
+
 /// Processor cores for each scan that runs at a time. The others stay with the engine and with quick searches.
 pub(crate) const CORES_PER_SCAN: usize = 2;
 

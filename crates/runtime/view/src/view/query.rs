@@ -64,16 +64,18 @@ impl View {
     ) -> Result<ViewResponse, ViewError> {
         let _admitted = self.0.scans.admit()?;
         loop {
-            let slots = (self.0.scans.turn().await?, self.0.searches.acquire_unhurried().await?);
+            // The turn also lasts through the pause, so that no other scan fills it.
+            let turn = Arc::new(self.0.scans.turn().await?);
+            let slots = (turn.clone(), self.0.searches.acquire_unhurried().await?);
             let (partition, steps) = (partition.clone(), limit.steps.clone());
-            let (next, response) = blocking::run_cancellable(move |caller| {
+            let slice = blocking::run_cancellable(move |caller| {
                 let (_slots, limit) =
                     (slots, ReadLimit { time: SCAN_TIME_MAX, caller: Some(caller), steps });
                 let response =
                     blocking::at_low_priority(|| partition.step(&mut execution, limit))??;
                 Ok((execution, response))
-            })
-            .await?;
+            });
+            let (next, response) = self.0.searches.throttle(slice).await?;
             if let Some(response) = response {
                 return Ok(response);
             }
