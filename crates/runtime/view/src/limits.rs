@@ -223,13 +223,11 @@ pub(crate) const SPACE_TIGHT_BYTES: u64 = 256 * 1024 * 1024;
 /// Pages that one incremental vacuum returns to a full disk: 2 MiB. They pass through the WAL, which needs room for them.
 pub(crate) const VACUUM_PAGES: usize = 256;
 
-/// Delay before a view restarts after an unexpected error: each failed attempt logs an error.
-pub(crate) const RETRY_PAUSE: Duration = Duration::from_secs(60);
-
 /// Pause between a failed read and the verification of the database, in which a network volume may come back.
 pub(crate) const REVERIFY_PAUSE: Duration = Duration::from_millis(200);
 
-/// Interval between attempts to recover a damaged database. Each reads it up to the damage, and logs an error.
+/// Interval between attempts to restart a view after an error, or to recover its database. Each logs an error, and may read
+/// the database up to the damage. Meanwhile other replicas may be waiting for its history.
 pub(crate) const RECOVERY_RETRY_PAUSE: Duration = Duration::from_secs(10);
 
 /// Time between two attempts to write to a full disk: each reads a batch from the log again.

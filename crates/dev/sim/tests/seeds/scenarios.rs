@@ -286,3 +286,8 @@ fn a_restore_while_the_keys_are_ahead_of_the_clock_reuses_none() {
 fn damage_while_two_replicas_catch_up_loses_no_history() {
     holds("damage-while-two-replicas-catch-up");
 }
+
+#[test]
+fn a_view_restarts_soon_after_a_failed_write() {
+    holds("a-write-of-the-only-complete-view-fails-once");
+}

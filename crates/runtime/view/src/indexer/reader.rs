@@ -11,7 +11,7 @@ use tokio::time::sleep;
 
 use super::{End, Indexer};
 use crate::error::ViewError;
-use crate::limits::{NO_SPACE_PAUSE, RECOVERY_RETRY_PAUSE, RETRY_PAUSE};
+use crate::limits::{NO_SPACE_PAUSE, RECOVERY_RETRY_PAUSE};
 use crate::partition::Partition;
 use crate::recovery::damage;
 use crate::view::{PartitionState, View};
@@ -97,16 +97,15 @@ async fn recover(
     }
     let coverage = open.take().map(|it| it.coverage()).unwrap_or_default();
     stop(error.to_string());
-    let mut pause = RETRY_PAUSE;
     if error.is_suspect() {
         match damage::recover(view, feed, coverage).await {
             Ok(()) | Err(ViewError::Closed) => return Duration::ZERO,
-            Err(other) => (error, pause) = (other, RECOVERY_RETRY_PAUSE),
+            Err(other) => error = other,
         }
     }
     tracing::error!(partition, reason = %error, "the view has stopped; the engine keeps processing");
     stop(error.to_string());
-    pause
+    RECOVERY_RETRY_PAUSE
 }
 
 /// Waits for a time. Breaks when the feed has ended.
