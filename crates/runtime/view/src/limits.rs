@@ -150,7 +150,7 @@ pub(crate) const ZONE_FAN_OUT_BITS: u32 = if cfg!(test) { 1 } else { 7 };
 pub(crate) const ZONE_HASH_BUCKETS: u32 = if cfg!(test) { 4 } else { 512 };
 
 /// Rows up to which a table is searched without its zones: reading all takes about as long as judging those.
-pub(crate) const ROWS_UNZONED_MAX: u64 = if cfg!(test) { 0 } else { 1_000 };
+pub(crate) const ROWS_UNZONED_MAX: u64 = if cfg!(test) { 0 } else { 5_000 };
 
 /// Roots above which a search tries SQLite's indexes first: thousands of definitions take tens of milliseconds to judge.
 pub(crate) const ZONE_ROOTS_MAX: usize = 5_000;
