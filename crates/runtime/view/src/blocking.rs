@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use skep_env::simulation;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
@@ -70,14 +71,16 @@ impl SearchSlots {
         Self { running, queued: Semaphore::new(SEARCHES_QUEUED_MAX), arrivals: AtomicU64::new(0) }
     }
 
-    /// Awaits a slice of a scan. If searches have arrived meanwhile, it then pauses, so that most of them run undisturbed.
-    pub(crate) async fn throttle<T>(&self, slice: impl Future<Output = T>) -> T {
+    /// Awaits a slice of a scan. If searches have arrived meanwhile, it also returns a pause that has to precede the next
+    /// slice, so that most of them run undisturbed.
+    pub(crate) async fn throttle<T>(
+        &self,
+        slice: impl Future<Output = T>,
+    ) -> (T, Option<Duration>) {
         let (started, arrivals) = (Instant::now(), self.arrivals.load(Ordering::Relaxed));
         let result = slice.await;
-        if self.arrivals.load(Ordering::Relaxed) != arrivals {
-            tokio::time::sleep(SCAN_PAUSE_MAX.min(started.elapsed() * SCAN_PAUSE_FACTOR)).await;
-        }
-        result
+        let has_arrivals = self.arrivals.load(Ordering::Relaxed) != arrivals;
+        (result, has_arrivals.then(|| SCAN_PAUSE_MAX.min(started.elapsed() * SCAN_PAUSE_FACTOR)))
     }
 
     /// Waits for a slot for one slice of a scan, which is admitted already.
@@ -132,25 +135,21 @@ impl ScanSlots {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     #[tokio::test(start_paused = true)]
     async fn a_scan_pauses_only_after_a_slice_in_which_a_search_arrived() {
         let slots = SearchSlots::new();
-        for (slice_ms, has_search, total_ms) in
-            [(30, false, 30), (30, true, 90), (30, false, 30), (60_000, true, 60_200)]
+        for (slice_ms, has_search, pause_ms) in
+            [(30, false, None), (30, true, Some(60)), (30, false, None), (60_000, true, Some(200))]
         {
-            let started = Instant::now();
             let slice = async {
                 if has_search {
                     drop(slots.acquire().await);
                 }
                 tokio::time::sleep(Duration::from_millis(slice_ms)).await;
             };
-            slots.throttle(slice).await;
-            assert_eq!(started.elapsed(), Duration::from_millis(total_ms));
+            assert_eq!(slots.throttle(slice).await.1, pause_ms.map(Duration::from_millis));
         }
     }
 

@@ -75,11 +75,15 @@ impl View {
                     blocking::at_low_priority(|| partition.step(&mut execution, limit))??;
                 Ok((execution, response))
             });
-            let (next, response) = self.0.searches.throttle(slice).await?;
+            let (result, pause) = self.0.searches.throttle(slice).await;
+            let (next, response) = result?;
             if let Some(response) = response {
                 return Ok(response);
             }
             execution = next;
+            if let Some(pause) = pause {
+                tokio::time::sleep(pause).await;
+            }
         }
     }
 }
