@@ -83,6 +83,9 @@ pub(crate) const ELEMENTS_COLLECTED_MAX: usize = if cfg!(test) { 6 } else { 100_
 /// Instances of one element up to which that is quicker than probing the instances in their zones: some milliseconds.
 pub(crate) const ELEMENTS_FEW: usize = if cfg!(test) { 2 } else { 2_000 };
 
+/// Rows of one element up to which their index is quicker than the zones, which read a leaf for each row of the page.
+pub(crate) const ELEMENT_ROWS_FEW: usize = if cfg!(test) { 2 } else { 100 };
+
 /// Checksums that are always looked up one by one in each run of terms: too few to be worth estimating a scan.
 pub(crate) const TERMS_SOUGHT_MIN: usize = 8;
 
@@ -147,7 +150,7 @@ pub(crate) const ZONE_TIME_BITS: u32 = if cfg!(test) { 1 } else { 16 };
 pub(crate) const ZONE_FAN_OUT_BITS: u32 = if cfg!(test) { 1 } else { 7 };
 
 /// Hash buckets for the job types, assignees and the like in a summary. They bound its size, and few collide.
-pub(crate) const ZONE_HASH_BUCKETS: u32 = if cfg!(test) { 4 } else { 512 };
+pub(crate) const ZONE_HASH_BUCKETS: u32 = if cfg!(test) { 32 } else { 512 };
 
 /// Rows up to which a table is searched without its zones: reading all takes about as long as judging those.
 pub(crate) const ROWS_UNZONED_MAX: u64 = if cfg!(test) { 0 } else { 5_000 };

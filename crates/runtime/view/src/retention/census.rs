@@ -12,7 +12,7 @@ use crate::batch::Batch;
 use crate::packed::scan_variables;
 use crate::term::erase::KeySet;
 
-const NAMES: &str = "SELECT definition, name FROM variable_name WHERE (definition, name) > (?, ?) ORDER BY definition, name LIMIT ?";
+const NAMES: &str = "SELECT definition, name FROM variable_name WHERE (definition, name) > (?, ?) ORDER BY definition, name LIMIT +?";
 
 /// One round.
 pub(crate) struct Census {

@@ -4,15 +4,15 @@ use skep_search::{Condition, FieldKind, Search, Value};
 
 use super::Context;
 use super::filter::variable::{definitions_with, equality, has_few_matches, name_and_value};
-use super::filter::{has_few_elements, selectivity, selectivity_of};
+use super::filter::{has_few_elements, has_few_rows, selectivity, selectivity_of};
 use super::zoned::Zones;
 use super::zoned::knowledge::{Knowledge, active_element};
 use crate::entity::VARIABLES;
-use crate::entity::column::Selectivity;
+use crate::entity::column::{Column, Selectivity};
 use crate::error::ViewError;
 use crate::limits::{
-    ELEMENTS_FEW, INSTANCES_LISTED_MAX, VARIABLES_COLLECTED_MAX, ZONE_CONDITIONS_MAX,
-    ZONE_ROOTS_MAX,
+    ELEMENT_ROWS_FEW, ELEMENTS_FEW, INSTANCES_LISTED_MAX, VARIABLES_COLLECTED_MAX,
+    ZONE_CONDITIONS_MAX, ZONE_ROOTS_MAX,
 };
 use crate::zone::backfill;
 use crate::zone::source::Source;
@@ -31,8 +31,8 @@ pub(super) enum Plan<'a> {
 pub(super) fn choose(context: Context<'_>, is_slow: bool) -> Result<Plan<'_>, ViewError> {
     let Context { connection, caller, entity, search } = context;
     let is_unfiltered = search.conditions.is_empty() && search.any.is_empty() && caller.is_none();
-    let is_ordered = |field| entity.column(field).is_some_and(|it| it.is_ordered);
-    let is_by_key = search.order.first().is_some_and(|it| it.field == 0 && is_ordered(0));
+    let is_by_key = search.order.first().is_some_and(|it| it.field == 0)
+        && entity.column(0).is_some_and(|it| it.is_ordered);
     if selectivity(entity, search) == Selectivity::Lookup || is_unfiltered && is_by_key {
         return Ok(Plan::Indexed);
     }
@@ -53,6 +53,7 @@ pub(super) fn choose(context: Context<'_>, is_slow: bool) -> Result<Plan<'_>, Vi
 /// Whether an index has fewer candidates than the zones would leave.
 fn has_better_index(context: Context<'_>, source: &Source) -> Result<bool, ViewError> {
     let Context { connection, entity, search, .. } = context;
+    let best = selectivity(entity, search);
     let (mut has_common_value, mut has_other_subset) = (false, false);
     for condition in &search.conditions {
         let column = entity.column(condition.field).ok_or(ViewError::Unknown)?;
@@ -60,7 +61,8 @@ fn has_better_index(context: Context<'_>, source: &Source) -> Result<bool, ViewE
         if !matches!(column.kind, FieldKind::Variables) {
             has_other_subset |= is_subset;
             if is_subset && Knowledge::of(source, condition) == Knowledge::Incident
-                || has_few_elements(connection, column, condition, ELEMENTS_FEW)?
+                || best == Selectivity::Element
+                    && is_rare_element(context, source, column, condition)?
             {
                 return Ok(true);
             }
@@ -80,7 +82,7 @@ fn has_better_index(context: Context<'_>, source: &Source) -> Result<bool, ViewE
     let active = active_element(source, search);
     let is_unknown =
         |it: &Condition| Knowledge::of(source, it) == Knowledge::None && active != Some(it);
-    Ok(match selectivity(entity, search) {
+    Ok(match best {
         Selectivity::Subset if has_common_value && !has_other_subset => false,
         // The index has the open rows, or the few of an incident or a batch operation.
         Selectivity::Subset => {
@@ -95,6 +97,20 @@ fn has_better_index(context: Context<'_>, source: &Source) -> Result<bool, ViewE
         }),
         Selectivity::Lookup | Selectivity::Any => false,
     })
+}
+
+/// Whether a condition names elements that have few rows.
+fn is_rare_element(
+    Context { connection, .. }: Context<'_>,
+    source: &Source,
+    column: &Column,
+    condition: &Condition,
+) -> rusqlite::Result<bool> {
+    if column.related.is_some() {
+        return has_few_elements(connection, column, condition, ELEMENTS_FEW);
+    }
+    let rows = format!("SELECT 1 FROM {} {} WHERE $", source.rows, source.alias);
+    has_few_rows(connection, &rows, column, condition, ELEMENT_ROWS_FEW)
 }
 
 /// Variables have no zones. A name narrows them to the instances of the definitions that have it.
@@ -113,7 +129,7 @@ fn of_variables(context: Context<'_>) -> Result<Plan<'_>, ViewError> {
         return Ok(Plan::Variables);
     };
     let mut select = connection.prepare_cached(
-        "SELECT key FROM process_instance WHERE definition IN (SELECT value FROM json_each(?)) LIMIT ?",
+        "SELECT key FROM process_instance WHERE definition IN (SELECT value FROM json_each(?)) LIMIT +?",
     )?;
     let definitions = serde_json::Value::from_iter(definitions).to_string();
     let keys =

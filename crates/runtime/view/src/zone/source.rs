@@ -17,7 +17,7 @@ pub(crate) struct Source {
     /// The table of its plain rows.
     pub(super) table: &'static str,
     /// The table or view of all its rows.
-    pub(super) rows: &'static str,
+    pub(crate) rows: &'static str,
     pub(crate) alias: &'static str,
     /// Which of those rows the entity has.
     pub(super) condition: &'static str,
@@ -265,6 +265,13 @@ impl Source {
     /// The index of a field among the hashed ones.
     pub(crate) fn hash_index(&self, column: &Column) -> Option<usize> {
         self.hashed.iter().position(|it| *it == column.name)
+    }
+
+    /// Whether each value of a field has a hash bucket to itself, so that the counters are exact.
+    pub(crate) fn has_perfect_hash(&self, column: &Column) -> bool {
+        let fits = |names: &[&str]| names.len() <= ZONE_HASH_BUCKETS as usize;
+        self.hashed == [column.name]
+            && matches!(column.kind, FieldKind::Choice(names) if fits(names))
     }
 
     fn column(&self, name: &str) -> &'static Column {

@@ -261,10 +261,21 @@ pub(super) fn has_few_elements(
     condition: &Condition,
     max: usize,
 ) -> rusqlite::Result<bool> {
-    let is_element = selectivity_of(column, condition) == Selectivity::Element;
-    let Some(rows) = column.related.and_then(|it| it.estimate).filter(|_| is_element) else {
+    let rows = column.related.and_then(|it| it.estimate);
+    rows.map_or(Ok(false), |rows| has_few_rows(connection, rows, column, condition, max))
+}
+
+/// Whether a condition names elements, and a query has at most `max` rows with it in the place of `$`.
+pub(super) fn has_few_rows(
+    connection: &Connection,
+    rows: &str,
+    column: &Column,
+    condition: &Condition,
+    max: usize,
+) -> rusqlite::Result<bool> {
+    if selectivity_of(column, condition) != Selectivity::Element {
         return Ok(false);
-    };
+    }
     let mut query = Query::new(connection, None);
     let rows = rows.replace('$', &query.test(column.sql, column.kind, Test::In, condition));
     Ok(!query.has_more_than(&rows, max)?)

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use rusqlite::types::ValueRef;
-use skep_search::{Cell, Condition, FieldKind, Test, Value};
+use skep_search::{Cell, Condition, FieldKind, Kind, Test, Value};
 
 use super::derived::{Derived, Values};
 use super::knowledge::{Knowledge, active_element, related};
@@ -75,7 +75,7 @@ struct Check<'a> {
     knowledge: Knowledge,
     /// A row that matches has one of these labels.
     labels: Option<Vec<Label>>,
-    /// The only label counts the rows that match.
+    /// The labels count the rows that match.
     is_counted: bool,
     /// The labels of another check include it.
     is_implied: bool,
@@ -103,21 +103,24 @@ impl<'a> Check<'a> {
         } else if matches!(column.kind, FieldKind::Variables) {
             definitions = definitions_with(connection, condition.variable_names())?;
         }
-        let is_counted = knowledge == Knowledge::Visited
-            && condition.operands.len() == 1
-            && (active.is_some() || related(source, search) == 1);
+        let is_counted = if knowledge == Knowledge::Visited {
+            condition.operands.len() == 1 && (active.is_some() || related(source, search) == 1)
+        } else {
+            let is_name = |it: &Value| matches!(it.kind, Some(Kind::Text(_)));
+            source.has_perfect_hash(column) && condition.operands.iter().all(is_name)
+        };
         let is_implied = active == Some(condition);
         Ok(Self { condition, knowledge, labels, is_counted, is_implied, definitions })
     }
 }
 
-/// The hash buckets of the values that a condition lists, if its field is hashed.
+/// The distinct hash buckets of the values that a condition lists, if its field is hashed.
 fn hashes(source: &Source, column: &Column, condition: &Condition) -> Option<Vec<Label>> {
     let is_list =
         condition.test() == Test::In && Knowledge::of(source, condition) != Knowledge::None;
     let index = source.hash_index(column).filter(|_| is_list)?;
     let label = |operand| Label::of_hash(index, ValueRef::from(&parameter(column.kind, operand)));
-    Some(condition.operands.iter().filter_map(label).collect())
+    Some(Vec::from_iter(condition.operands.iter().filter_map(label).collect::<BTreeSet<_>>()))
 }
 
 /// What a bound says about a condition.

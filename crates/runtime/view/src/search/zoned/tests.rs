@@ -17,6 +17,7 @@ use crate::request::{
     Restricted, SearchQuery, StatisticQuery, ViewQuery, ViewRequest, ViewResponse,
 };
 use crate::retention::deletion;
+use crate::schema::row::Id;
 use crate::search::tests::{all, condition};
 use crate::search::{self, Progress};
 use crate::statistic::ELEMENTS;
@@ -184,4 +185,38 @@ fn a_scan_finds_a_row_that_changes_between_its_slices() {
     let keys: Vec<_> = response.rows.iter().map(|it| it.place[0].clone()).collect();
     assert_eq!((keys, response.total), ([100, 200, 300, 400].map(Value::from).to_vec(), 4));
     assert!(steps > 7, "{steps}");
+}
+
+#[test]
+fn hash_buckets_count_an_enumeration_exactly_and_other_values_never() {
+    let (database, mut batch) = (Database::packing(), Batch::default());
+    // More job types than buckets, so some collide.
+    for key in 1..=200 {
+        let job = batch.jobs.row(key);
+        (job.definition, job.state, job.kind) = (Some(1), Some(0), Some(i32::from(key > 150)));
+        job.job_type = Some(Id::new(&format!("type-{}", key % 50)));
+        let element = batch.element_instances.row(1_000 + key);
+        (element.definition, element.state) = (Some(1), Some(0));
+        element.kind = Some(if key % 4 == 0 { 9 } else { 4 });
+    }
+    database.write(&batch, Watermark::default()).unwrap();
+    let total = |entity: &Entity, name: &str, values: &[&str]| {
+        let field = entity.fields().into_iter().find(|it| it.name == name).unwrap().number;
+        let operands = values.iter().map(|it| Value::from(*it)).collect();
+        let conditions = vec![Condition { field, operands, ..Condition::default() }];
+        let (order, count_max) = (vec![Order::default()], 999);
+        let search = Search { conditions, order, count_max, ..Search::default() };
+        let query = SearchQuery { entity: entity.name.to_owned(), search, values: 0 };
+        let mut progress = Progress::default();
+        let step = || database.read(|it| search::step(it, &query, None, &mut progress)).unwrap();
+        std::iter::repeat_with(step).enumerate().find_map(|(n, it)| Some((it?.total, n))).unwrap()
+    };
+    let elements = |types| total(&entity::ELEMENT_INSTANCES, "type", types);
+    assert_eq!(elements(&["SERVICE_TASK"]), (50, 0), "it needs no scan");
+    assert_eq!(elements(&["SERVICE_TASK", "SERVICE_TASK", "USER_TASK"]), (50, 0));
+    assert_eq!(elements(&["SERVICE_TASK", "START_EVENT"]), (200, 0));
+    for number in 0..50 {
+        assert_eq!(total(&entity::JOBS, "type", &[&format!("type-{number}")]).0, 4);
+    }
+    assert_eq!(total(&entity::JOBS, "kind", &["BPMN_ELEMENT"]).0, 150);
 }
