@@ -300,6 +300,9 @@ pub const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// partition without a leader does not hold up the stop.
 pub const STOP_GRACE: Duration = Duration::from_secs(1);
 
+/// The same for the result of a process instance. It leaves the response time to be sent within [`DRAIN_TIMEOUT`].
+pub const RESULT_STOP_GRACE: Duration = Duration::from_secs(8);
+
 /// How long open calls may take to finish when the server stops.
 pub const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -1,4 +1,4 @@
-//! Everything that waits ends at once when the server stops, with an answer that makes clients try again.
+//! Everything that waits ends when the server stops, with an answer that makes clients try again.
 
 use super::*;
 
@@ -36,10 +36,11 @@ async fn job_streams_are_told() {
     broker.shutdown().await;
 }
 
-#[tokio::test]
-async fn awaited_results_are_told() {
-    let (running, broker) = start_real(1).await;
-    deploy_one_task(&running).await;
+type AwaitedResult = Result<proto::CreateProcessInstanceWithResultResponse, tonic::Status>;
+
+/// Awaits the result of an instance, and returns the key of the job that it waits for.
+async fn await_result(running: &Running) -> (JoinHandle<AwaitedResult>, i64) {
+    deploy_one_task(running).await;
     let request = proto::CreateProcessInstanceWithResultRequest {
         request: Some(one_task()),
         request_timeout: 600_000,
@@ -58,8 +59,34 @@ async fn awaited_results_are_told() {
         .stream::<_, proto::ActivateJobsResponse>(ACTIVATE, benchmark_jobs(60_000))
         .await
         .unwrap();
-    assert_eq!(jobs.message().await.unwrap().unwrap().jobs.len(), 1);
+    (waiting, jobs.message().await.unwrap().unwrap().jobs[0].key)
+}
+
+#[tokio::test]
+async fn awaited_results_are_told() {
+    let (running, broker) = start_real(1).await;
+    let (waiting, _) = await_result(&running).await;
     assert_unavailable(running, async { waiting.await.unwrap() }).await;
+    broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_result_that_arrives_during_the_shutdown_is_delivered() {
+    use skep_protocol::{Command, JobIntent, Payload};
+
+    let (running, broker) = start_real(1).await;
+    let (waiting, job) = await_result(&running).await;
+    let complete = async {
+        // Longer than any other command may take.
+        tokio::time::sleep(crate::limits::STOP_GRACE * 2).await;
+        let command = Command::new(
+            job.cast_unsigned(),
+            Payload::Job(JobIntent::Complete, Default::default()),
+        );
+        broker.submit(1, command, DRAIN_TIMEOUT).await.unwrap();
+    };
+    tokio::join!(running.servers.shutdown(), complete);
+    assert!(waiting.await.unwrap().unwrap().process_instance_key > 0);
     broker.shutdown().await;
 }
 

@@ -14,7 +14,7 @@ use skep_protocol::{
 
 use super::Accepted;
 use crate::error::{ErrorKind, GatewayError, Result};
-use crate::limits::{REQUEST_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX};
+use crate::limits::{REQUEST_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX, RESULT_STOP_GRACE};
 use crate::service::{Call, Dispatched, Operation, Scope, validate};
 
 impl Call {
@@ -56,7 +56,7 @@ impl Scope {
         let awaited_as = self.gateway().node().next_awaited();
         let record = ProcessInstanceCreationRecord { awaited_as, ..record };
         let result = Box::pin(self.create(operation_reference, intent, record, timeout));
-        let response = self.gateway().unless_stopping(Duration::ZERO, result).await.unwrap_or_else(|| {
+        let response = self.gateway().unless_stopping(RESULT_STOP_GRACE, result).await.unwrap_or_else(|| {
             Err(GatewayError::stopping(
                 "The process instance may have been created and keeps running; only its result is lost. Search \
                  for it before creating another one. A request with an operationReference is idempotent and safe to retry",

@@ -26,7 +26,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::Either;
 use skep_broker_api::Response;
-use skep_protocol::{Command, Key, NO_KEY, PartitionId, Payload};
+use skep_protocol::{Command, Key, NO_KEY, PartitionId, Payload, ProcessInstanceCreationIntent};
 
 pub(crate) use self::evaluation::{Evaluated, value_out};
 pub(crate) use self::instances::created_instance;
@@ -37,7 +37,7 @@ pub(crate) use self::user_tasks::changed_task;
 use super::{Gateway, Scope};
 use crate::backend::SubmitError;
 use crate::error::{ErrorKind, GatewayError, Result};
-use crate::limits::{REQUEST_TIMEOUT_DEFAULT, STOP_GRACE};
+use crate::limits::{DRAIN_TIMEOUT, REQUEST_TIMEOUT_DEFAULT, STOP_GRACE};
 
 /// The partition that takes cluster-wide commands and distributes them to the others.
 pub(super) const FIRST_PARTITION: PartitionId = 1;
@@ -90,7 +90,9 @@ impl Scope {
         command: Command,
         timeout: Duration,
     ) -> impl Future<Output = Result<Accepted>> + Send {
-        let response = self.gateway().response(self.submit(partition, command, timeout));
+        let grace = stop_grace(&command);
+        let response =
+            self.gateway().response_within(grace, self.submit(partition, command, timeout));
         response.map(move |it| self.accepted(partition, it.map_err(|refused| refused.error)?))
     }
 
@@ -108,14 +110,14 @@ impl Scope {
         command: Command,
         timeout: Duration,
     ) -> Result<Accepted> {
-        let gateway = self.gateway();
+        let (gateway, grace) = (self.gateway(), stop_grace(&command));
         let partitions = gateway.node().partitions().max(1);
         let tried = u32::try_from(causes.len()).unwrap_or(u32::MAX);
         // A single partition needs no failover, and no clone of the command.
         for offset in tried..if partitions > 1 { partitions } else { 0 } {
             let partition = (first - 1 + offset) % partitions + 1;
             let offer = self.offer(partition, command.clone(), timeout);
-            match gateway.response(offer).await {
+            match gateway.response_within(grace, offer).await {
                 Ok(response) => return self.accepted(partition, response),
                 Err(SubmitError { error, not_accepted: true }) => causes.push((partition, error)),
                 Err(refused) => return Err(refused.error),
@@ -130,7 +132,7 @@ impl Scope {
             return Err(refused_everywhere(causes));
         }
         // No partition has a leader: wait for one.
-        match gateway.response(self.submit(first, command, timeout)).await {
+        match gateway.response_within(grace, self.submit(first, command, timeout)).await {
             Ok(response) => self.accepted(first, response),
             Err(SubmitError { error, not_accepted: true }) if causes.is_empty() => Err(error),
             Err(SubmitError { not_accepted: true, .. }) => Err(refused_everywhere(causes)),
@@ -173,17 +175,36 @@ impl Gateway {
     }
 
     /// Awaits the broker's response. A command that waits for a leader does not delay a shutdown.
-    pub(super) async fn response<T>(
+    pub(super) fn response<T>(
         &self,
+        response: impl Future<Output = Result<T, SubmitError>>,
+    ) -> impl Future<Output = Result<T, SubmitError>> {
+        self.response_within(STOP_GRACE, response)
+    }
+
+    async fn response_within<T>(
+        &self,
+        grace: Duration,
         response: impl Future<Output = Result<T, SubmitError>>,
     ) -> Result<T, SubmitError> {
         outcome::submitting();
-        let response = self.unless_stopping(STOP_GRACE, response).await;
+        let response = self.unless_stopping(grace, response).await;
         let response = response.unwrap_or_else(|| Err(stopped_while_waiting()));
         if response.as_ref().is_err_and(|refused| refused.not_accepted) {
             outcome::not_applied();
         }
         response
+    }
+}
+
+/// How long a command may delay a shutdown. The request for an instance's result ends earlier, with its own error.
+fn stop_grace(command: &Command) -> Duration {
+    match command.payload {
+        Payload::ProcessInstanceCreation(
+            ProcessInstanceCreationIntent::CreateWithAwaitingResult,
+            _,
+        ) => DRAIN_TIMEOUT,
+        _ => STOP_GRACE,
     }
 }
 
