@@ -40,6 +40,7 @@ mod mcp;
 mod node;
 mod process_metrics;
 mod protection;
+mod repeated_errors;
 mod resources;
 mod restore;
 mod tls;

@@ -40,3 +40,9 @@ pub(crate) const CONNECTOR_THREADS: usize = 2;
 /// Interval at which a node looks for a rise of its cluster's protection. Only the log waits for it: requests check it
 /// themselves.
 pub(crate) const PROTECTION_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Shortest time between two identical ERROR lines: a retry loop then writes 1 440 lines a day.
+pub(crate) const ERROR_REPEAT_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Distinct ERROR lines that are remembered for that time: some tens of KB. Further ones are not rate-limited.
+pub(crate) const ERRORS_REMEMBERED_MAX: usize = 1_024;

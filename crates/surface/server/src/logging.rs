@@ -23,6 +23,7 @@ use skep_terminal::systemd::is_stderr_journal;
 
 use crate::journald::Journald;
 use crate::logger_aliases::resolve_aliases;
+use crate::repeated_errors::RepeatedErrors;
 
 /// Installs the global subscriber, logs the configuration's warnings, and returns the handle that changes log levels.
 ///
@@ -53,6 +54,7 @@ pub fn install(level: LogLevel, format: LogFormat) -> Result<LogControl, Failure
     };
     tracing_subscriber::registry()
         .with(filter)
+        .with(RepeatedErrors::default())
         .with(output)
         .try_init()
         .map_err(|error| Failure::Local(format!("cannot initialise logging: {error}")))?;
@@ -62,8 +64,8 @@ pub fn install(level: LogLevel, format: LogFormat) -> Result<LogControl, Failure
             EnvFilter::try_new(resolve_aliases(directives)).map_err(|error| error.to_string())?;
         handle.reload(filter).map_err(|error| error.to_string())
     });
-    // openraft is verbose above the error level, so it gets more only with debug or trace.
-    let quiet = matches!(level, LogLevel::Info | LogLevel::Warn).then_some(LogLevel::Error);
+    // openraft logs errors for peers that restart. A replica reports its own failure, so openraft needs debug or trace.
+    let quiet = (!matches!(level, LogLevel::Debug | LogLevel::Trace)).then_some(LogLevel::Off);
     logs.set("openraft", quiet).map_err(Failure::Local)?;
     // The MCP SDK logs every request, and with debug its arguments, which are users' data.
     logs.set("rmcp", Some(LogLevel::Off)).map_err(Failure::Local)?;
