@@ -8,6 +8,7 @@
 //!   node, and dropping the node's tasks simulates its crash.
 //! - [`blocking()`]: a task on a network thread calls the disk only inside it. With debug assertions,
 //!   [`OsDisk`] ends the process otherwise.
+//! - [`Deadline`]: a call to a network file system that hangs fails instead.
 //! - [`fault`]: fault points that operators arm in the release binary, on a node started with
 //!   `--chaos`. On any other node they cost one branch per frame or crash point.
 //! - [`simulation`]: the simulator's hooks. [`knob!`] reads a limit that the simulator randomises,
@@ -20,6 +21,7 @@ mod blocking;
 pub mod build;
 pub mod cgroup;
 mod clock;
+mod deadline;
 pub mod descriptors;
 mod disk;
 pub mod fault;
@@ -38,9 +40,10 @@ pub mod watch;
 pub use background::{IncrementalSync, give_way};
 pub use blocking::{BlockingMutex, blocking};
 pub use clock::{ChangeListener, Clock, ControlledClock, SystemClock};
+pub use deadline::{Deadline, Timed};
 pub use disk::{
     DirectWriter, Disk, DiskFile, DiskOperation, Faults, FaultyDisk, FolderLock, MemoryDisk,
-    OpenMode, OsDisk, read_file, remove_tree, replace_file,
+    OpenMode, OsDisk, TimedDisk, read_file, remove_tree, replace_file,
 };
 #[cfg(unix)]
 pub use hangup::is_hangup_ignored;

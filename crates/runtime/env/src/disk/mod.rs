@@ -10,12 +10,14 @@ mod memory;
 mod os;
 #[cfg(test)]
 mod tests;
+mod timed;
 mod whole;
 
 pub use direct::DirectWriter;
 pub use faulty::{DiskOperation, Faults, FaultyDisk};
 pub use memory::MemoryDisk;
 pub use os::OsDisk;
+pub use timed::TimedDisk;
 pub use whole::{read_file, replace_file};
 
 use std::io;
