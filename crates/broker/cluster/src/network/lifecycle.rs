@@ -38,7 +38,9 @@ impl Cluster {
         let faults = self.parts.faults.clone().map(|points| LinkFaults::new(points, peer.name));
         let link = Link::new(peer, faults);
         let progress = self.parts.progress.as_ref().filter(|_| link.name().broker().is_some());
-        progress.inspect(|it| it.linked(!self.has_broker_link()));
+        if let Some((progress, peer)) = progress.zip(link.name().broker()) {
+            progress.linked_to(peer, &link.peer.progress, !self.has_broker_link());
+        }
         self.add_link(&link);
         if progress.is_some_and(|it| it.needs_restart()) {
             link.close("this broker was rolled back");

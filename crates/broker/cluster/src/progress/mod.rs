@@ -66,6 +66,8 @@ struct State {
     needs_run: bool,
     /// This process has had a link to a broker, so its replicas may have voted.
     has_linked: bool,
+    /// It has links, but only to brokers that withhold their histories.
+    is_run_deferred: bool,
     /// Replicas that were started before the rollback was found may still be running.
     needs_restart: bool,
     /// A replica waits until the peers have the withheld history.
@@ -375,7 +377,7 @@ impl ProgressRecord {
 
     /// Notes a new link to a broker. The first one after an isolation begins a run, before a replica can vote: this may be
     /// a copy, also one of a running machine.
-    pub(crate) fn linked(&self, was_isolated: bool) {
+    fn linked(&self, was_isolated: bool) {
         self.writing(|state| {
             if was_isolated || !state.has_linked {
                 let begun = self.store(state, |it| it.own.begin_run(&*self.random));
@@ -385,21 +387,38 @@ impl ProgressRecord {
                 );
             }
             self.store_runs(state);
-            state.has_linked = true;
+            (state.has_linked, state.is_run_deferred) = (true, false);
         });
         self.changed.notify_one();
     }
 
+    /// Like [`Self::linked`], for a peer that has announced these histories. One that withholds its own neither votes nor
+    /// acknowledges, so this folder has not gone on, and a later witness may still find that it is an older copy too.
+    pub(crate) fn linked_to(&self, peer: u32, theirs: &Histories, was_isolated: bool) {
+        // Earlier releases announce no history at all.
+        let is_withheld = !theirs.is_empty() && !theirs.contains_key(&peer);
+        if is_withheld && self.own().is_some() && !self.state().has_linked {
+            self.state().is_run_deferred = true;
+            return self.writing(|state| self.store_runs(state));
+        }
+        self.linked(was_isolated);
+    }
+
     /// Notes that no broker is connected, so that a peer which knows more proves a rollback and no conflict.
     pub(crate) fn isolated(&self) {
-        self.state().has_linked = false;
+        let mut state = self.state();
+        (state.has_linked, state.is_run_deferred) = (false, false);
     }
 
     /// Records the progress that a linked peer has announced.
     pub fn witness(&self, peer: u32, history: &FolderHistory) {
         let mut state = self.state();
         state.learn(peer, history);
-        if state.has_unstored_run {
+        if state.is_run_deferred {
+            // The peer has ended its withholding, and is about to vote.
+            drop(state);
+            self.linked(false);
+        } else if state.has_unstored_run {
             drop(state);
             self.writing(|state| self.store_runs(state));
         }

@@ -72,8 +72,8 @@ impl Broker {
 
     fn connect(&self, peer: &Self) {
         assert_eq!((self.check(peer), peer.check(self)), (Ok(()), Ok(())));
-        self.record.linked(false);
-        peer.record.linked(false);
+        self.record.linked_to(peer.record.node, &peer.record.announced(), false);
+        peer.record.linked_to(self.record.node, &self.record.announced(), false);
         self.work_with(peer);
     }
 
@@ -163,6 +163,40 @@ fn a_run_that_a_handshake_reveals_survives_a_crash_of_the_witness() {
     b.restart(Some(&copy));
     assert!(matches!(b.check(&c), Err(Obstacle::Wait(_))));
     assert!(b.record.is_rolled_back());
+}
+
+/// Snapshots of `a`, `b` and `c` were taken in this order, and put back. `a` and `b` have met.
+fn after_snapshots() -> [Broker; 3] {
+    let mut all = [0, 1, 2].map(Broker::new);
+    let copies = [0, 1, 2].map(|node| {
+        for (one, other) in [(0, 1), (0, 2), (1, 2)] {
+            all[one].link(&all[other]);
+        }
+        all[node].copy()
+    });
+    all.iter_mut().zip(&copies).for_each(|(broker, copy)| broker.restart(Some(copy)));
+    let [mut a, b, c] = all;
+    assert!(a.returns_outdated(&b));
+    [a, b, c]
+}
+
+#[test]
+fn snapshots_of_different_moments_are_older_copies_and_no_split() {
+    let [a, b, c] = after_snapshots();
+    assert!(matches!(b.check(&c), Err(Obstacle::Wait(_))));
+    assert!(b.record.is_rolled_back());
+    b.record.restarted();
+    b.connect(&c);
+    a.connect(&c);
+    assert!(!c.record.is_rolled_back());
+}
+
+#[test]
+fn a_folder_has_gone_on_once_its_withheld_peer_votes() {
+    let [a, b, c] = after_snapshots();
+    a.vote();
+    a.work_with(&b);
+    assert!(matches!(b.check(&c), Err(Obstacle::Conflict(_))));
 }
 
 #[test]
