@@ -63,7 +63,13 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, permit: OwnedS
         let _ = send(&mut connection, &Frame::Refused(refusal)).await;
         return;
     }
-    let refusal = match check(&mine, &theirs).map(|()| cluster.check_claim(&mine, &theirs, false)) {
+    let mut checked = check(&mine, &theirs);
+    // First, so that nothing is learned from the copy of a connected broker.
+    let is_member = mine.claim().id() == theirs.claim().id();
+    if checked.is_ok() && is_member {
+        checked = duplicate_process(&cluster, &theirs).await.map_or(Ok(()), Err);
+    }
+    let refusal = match checked.map(|()| cluster.check_claim(&mine, &theirs, false)) {
         Err(refusal) => Some(refusal),
         // An earlier release cannot evaluate this node's claim, so reject it explicitly.
         Ok(Err(reason)) if theirs.claim.is_none() => {
@@ -72,10 +78,11 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, permit: OwnedS
                 send(&mut connection, &Frame::Refused(HandshakeRejection { fatal, reason })).await;
             return;
         }
-        Ok(Err(_)) if theirs.claim().status != ClaimStatus::Empty => None,
+        Ok(Err(_)) if is_member || theirs.claim().status != ClaimStatus::Empty => None,
         Ok(Err(_)) => duplicate_process(&cluster, &theirs).await,
         Ok(Ok(())) => match cluster.admit_level(&theirs) {
             Err(refusal) => Some(refusal),
+            Ok(()) if is_member => None,
             Ok(()) => duplicate_process(&cluster, &theirs).await,
         },
     };

@@ -20,6 +20,7 @@ mod node;
 mod overload;
 mod peers;
 mod received_config;
+mod relocation;
 mod route;
 mod serve;
 mod stale_address;

@@ -28,6 +28,7 @@ use crate::network::link::{Link, Reply, SendError, fault_name};
 use crate::network::metrics::LINKS;
 use crate::network::overload::Overload;
 use crate::network::received_config::PendingConfig;
+use crate::network::relocation::FormerAddresses;
 use crate::network::tasks::NodeTasks;
 use crate::network::view::ClusterView;
 use crate::progress::ProgressRecord;
@@ -92,6 +93,8 @@ pub struct Cluster {
     pub view: ClusterView,
     /// The last announced zone of each broker, including those that are down.
     pub zones: watch::Sender<Zones>,
+    /// The stored addresses that it must not dial.
+    pub former_addresses: FormerAddresses,
     pub(super) unlinked: Unlinked,
     pub(super) overload: Overload,
     pub(super) pending_config: PendingConfig,
@@ -117,7 +120,12 @@ pub struct Cluster {
 impl Cluster {
     /// A node without links; [`start_network`](crate::start_network) connects it.
     pub fn new(parts: ClusterParts) -> Arc<Self> {
+        let stored = parts.known.current().zip(parts.name.broker());
+        let former = stored.map(|(config, node)| {
+            FormerAddresses::of(&config, (node, &parts.address), &parts.peers)
+        });
         let cluster = Arc::new(Self {
+            former_addresses: former.unwrap_or_default(),
             view: ClusterView::new(),
             zones: watch::Sender::new(Zones::default()),
             unlinked: Unlinked::default(),
@@ -322,7 +330,7 @@ impl Cluster {
     }
 
     /// The candidate addresses of a broker: the one that it last advertised, or else those of `--peers` and of the
-    /// configuration.
+    /// configuration. An empty one is unknown.
     pub(super) fn addresses_of(&self, id: u32) -> Vec<String> {
         if let Some(advertised) = self.advertised.lock().get(&id) {
             return vec![advertised.clone()];
@@ -332,7 +340,8 @@ impl Cluster {
             return Vec::new();
         };
         let configured = self.parts.peers.get(&id).filter(|it| **it != stored).cloned();
-        configured.into_iter().chain([stored]).collect()
+        let stored = Some(stored).filter(|it| !it.is_empty() && !self.former_addresses.has(id, it));
+        configured.into_iter().chain(stored).collect()
     }
 
     /// Records the address that a broker has advertised, and wakes its dialler.
