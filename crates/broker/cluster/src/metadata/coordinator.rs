@@ -8,10 +8,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use skep_broker_api::ClusterConfig;
 use skep_env::Clock;
 
 use crate::limits::CHANGE_STEP_PAUSE_MS;
-use crate::metadata::group::MetadataGroup;
+use crate::metadata::group::{MetadataGroup, ProposeError};
 use crate::metadata::host::ReplicaHost;
 use crate::metadata::step::{Step, step};
 
@@ -23,13 +24,15 @@ pub struct Coordinator {
     pub(super) clock: Arc<dyn Clock>,
     /// What the next operation waits for, as a message for operators.
     waiting: Arc<Mutex<Option<String>>>,
+    /// Held while a step is proposed. A follower may apply it first, and tell a client that the change has ended.
+    pub(super) proposing: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl Coordinator {
     /// The coordinator of this node.
     #[must_use]
     pub fn new(group: MetadataGroup, host: Arc<dyn ReplicaHost>, clock: Arc<dyn Clock>) -> Self {
-        Self { group, host, clock, waiting: Arc::default() }
+        Self { group, host, clock, waiting: Arc::default(), proposing: Arc::default() }
     }
 
     /// What the next operation of the pending change waits for.
@@ -58,7 +61,7 @@ impl Coordinator {
                     self.wait_for(Some(reason));
                     Some(Duration::from_millis(skep_env::knob!(CHANGE_STEP_PAUSE_MS)))
                 }
-                Some(Step::Propose(config)) => match self.group.propose(*config).await {
+                Some(Step::Propose(config)) => match self.propose(*config).await {
                     Ok(()) => {
                         self.wait_for(None);
                         continue;
@@ -82,6 +85,11 @@ impl Coordinator {
                 () = paused => {}
             }
         }
+    }
+
+    async fn propose(&self, config: ClusterConfig) -> Result<(), ProposeError> {
+        let _proposing = self.proposing.lock().await;
+        self.group.propose(config).await
     }
 
     fn wait_for(&self, reason: Option<String>) {

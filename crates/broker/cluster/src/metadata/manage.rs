@@ -34,6 +34,9 @@ impl Coordinator {
                 "this node is not the coordinator of the cluster; try again in a moment",
             ));
         }
+        if matches!(request, ManageRequest::Change { .. } | ManageRequest::Purge { .. }) {
+            drop(self.proposing.lock().await);
+        }
         match request {
             ManageRequest::Cluster => {
                 Ok(view::cluster_view(&*self.config()?, self.waiting_for().as_deref()))
@@ -111,25 +114,27 @@ impl Coordinator {
     }
 
     async fn purge(&self, dry_run: bool) -> ManageResult {
-        // The purge id is read after the configuration, so a purge that ends in between makes the proposal outdated.
+        // The purge id is read after the configuration, so a purge that ends in between makes it outdated.
         let config = self.config()?;
         check_idle(&config)?;
         let purge_id = self.host.next_purge_id(!dry_run).await.map_err(|error| {
             Refusal::unavailable(format!("nothing was purged: {error}; try again"))
         })?;
-        let plan = plan_purge(&config, purge_id);
-        let answer = view::planned_view(&config, &plan, config.next_change_id());
-        if dry_run {
-            return Ok(answer);
+        let (plan, change_id) = (plan_purge(&config, purge_id), config.next_change_id());
+        let answer = view::planned_view(&config, &plan, change_id);
+        let start = |config: &ClusterConfig| {
+            if config.next_change_id() != change_id {
+                return Err(Refusal::conflict(
+                    "the cluster configuration was changed concurrently; try again",
+                ));
+            }
+            check_idle(config)?;
+            Ok(transition::start(config, plan.operations.clone(), self.clock.now_ms()))
+        };
+        if !dry_run {
+            self.commit(start).await?;
         }
-        let next = transition::start(&config, plan.operations, self.clock.now_ms());
-        match self.group.propose(next).await {
-            Ok(()) => Ok(answer),
-            Err(ProposeError::Outdated) => Err(Refusal::conflict(
-                "the cluster configuration was changed concurrently; try again",
-            )),
-            Err(error) => Err(Refusal::unavailable(error.to_string())),
-        }
+        Ok(answer)
     }
 
     /// Commits `next` of the current configuration, and retries if that changes concurrently.
