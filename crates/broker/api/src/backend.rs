@@ -158,6 +158,11 @@ pub trait Backend: Send + Sync + 'static {
         Vec::new()
     }
 
+    /// How this node's exporters and stores differ from the cluster's, or fail, each with the remedy.
+    fn settings_warnings(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// How the retention settings of the brokers differ from the cluster's, with the remedy.
     fn retention_warning(&self) -> Option<String> {
         None

@@ -50,7 +50,8 @@ pub use clock_offset::ClockOffset;
 pub use cluster_config::{
     AbandonedData, BrokerEntry, Change, ChangeStatus, ClusterConfig, CompletedOperation,
     FinishedChange, METADATA_PARTITION, Member, MemberState, Operation, Placement,
-    RESTORED_CONFIG_VERSION, active_members, check_counts, round_robin,
+    RESTORED_CONFIG_VERSION, SettingsChange, SharedSettings, active_members, check_counts,
+    round_robin,
 };
 pub use environment::{Environment, NodeClock};
 pub use error::{BrokerError, VIEW_OFF_REASON};

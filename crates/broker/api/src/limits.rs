@@ -42,3 +42,9 @@ pub const ERASE_WITHIN_MIN: Duration = Duration::from_secs(10);
 
 /// The longest such time: what has to be erased is kept track of meanwhile.
 pub const ERASE_WITHIN_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+
+/// Paths of the backup folder that the cluster configuration records: one for each broker, and as many earlier ones.
+pub(crate) const BACKUP_FOLDERS_MAX: usize = 2 * CLUSTER_BROKERS_MAX;
+
+/// Fencing tokens of the backup store that the cluster configuration keeps. Earlier leaders may write theirs late.
+pub(crate) const WRITER_TOKENS_MAX: usize = 8;

@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use skep_broker_api::{ARCHIVE, ArchiveStore, BackupId, BackupStore, LinkStore, NewFile, id_of};
-use skep_env::{Disk, DiskFile, IncrementalSync, OpenMode, remove_tree};
+use skep_env::{Deadline, Disk, DiskFile, IncrementalSync, OpenMode, TimedDisk, remove_tree};
 
+use crate::folder_identity::FolderIdentity;
 use crate::limits::BACKUP_WRITE_BYTES;
 
 /// The suffix of a file while it is being written.
@@ -19,12 +20,29 @@ const UNFINISHED: &str = ".unfinished";
 pub struct FolderStore {
     disk: Arc<dyn Disk>,
     folder: PathBuf,
+    deadline: Deadline,
+    identity: Arc<FolderIdentity>,
 }
 
 impl FolderStore {
     /// A store in this folder, which is created with the first backup.
     pub fn new(disk: Arc<dyn Disk>, folder: impl Into<PathBuf>) -> Self {
-        Self { disk, folder: folder.into() }
+        let folder = folder.into();
+        let identity = Arc::new(FolderIdentity::new(disk.clone(), folder.clone()));
+        Self { disk, folder, deadline: Deadline::default(), identity }
+    }
+
+    /// The same for a running broker, whose calls have a deadline.
+    pub fn with_deadline(disk: Arc<dyn Disk>, folder: &Path) -> Self {
+        let deadline = Deadline::of_share(folder);
+        let disk = Arc::new(TimedDisk { disk, deadline: deadline.clone() });
+        Self { deadline, ..Self::new(disk, folder) }
+    }
+
+    /// Its markers.
+    #[must_use]
+    pub fn identity(&self) -> &Arc<FolderIdentity> {
+        &self.identity
     }
 
     fn path(&self, id: BackupId, name: &str) -> PathBuf {
@@ -34,7 +52,9 @@ impl FolderStore {
     /// The entries of a folder, including unfinished files.
     fn entries(&self, folder: &Path) -> io::Result<Vec<String>> {
         match self.disk.list(folder) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                self.identity.check().map(|()| Vec::new())
+            }
             other => other.map_err(denied_at(folder)),
         }
     }
@@ -63,6 +83,7 @@ impl FolderStore {
     }
 
     fn create_at(&self, path: PathBuf) -> io::Result<Box<dyn NewFile>> {
+        self.identity.check()?;
         let mut unfinished = path.clone();
         unfinished.as_mut_os_string().push(UNFINISHED);
         self.disk.create_dir(parent(&path)).map_err(denied_at(parent(&path)))?;
@@ -79,7 +100,8 @@ impl FolderStore {
     }
 
     fn open_at(&self, path: &Path) -> io::Result<Box<dyn Read + Send>> {
-        let file = self.disk.open(path, OpenMode::Read).map_err(denied_at(path))?;
+        let file = self.disk.open(path, OpenMode::Read).map_err(denied_at(path));
+        let file = file.or_else(|error| self.identity.check().and(Err(error)))?;
         Ok(Box::new(FileReader { file, offset: 0 }))
     }
 }
@@ -126,6 +148,7 @@ impl ArchiveStore for FolderStore {
     }
 
     fn remove_files(&self, keys: Vec<String>) -> io::Result<()> {
+        self.identity.check()?;
         let archive = self.folder.join(ARCHIVE);
         let mut newest = BTreeMap::<&str, u64>::new();
         for (folder, name) in keys.iter().filter_map(|key| key.rsplit_once('/')) {
@@ -161,6 +184,7 @@ impl BackupStore for FolderStore {
 
     fn list(&self) -> io::Result<Vec<BackupId>> {
         let names = self.names(&self.folder)?;
+        self.identity.check()?;
         let mut ids: Vec<BackupId> = names.iter().filter_map(|name| id_of(name)).collect();
         ids.sort_unstable();
         Ok(ids)
@@ -179,6 +203,7 @@ impl BackupStore for FolderStore {
     }
 
     fn put_new(&self, id: BackupId, name: &str, bytes: &[u8]) -> io::Result<bool> {
+        self.identity.check()?;
         // A rename replaces its target, so a lock file guards the check.
         let lock = self.path(id, &format!("{name}.lock{UNFINISHED}"));
         self.disk.create_dir(parent(&lock))?;
@@ -195,6 +220,10 @@ impl BackupStore for FolderStore {
         written
     }
 
+    fn close(&self) {
+        self.deadline.close();
+    }
+
     fn links(&self) -> Option<&dyn LinkStore> {
         Some(self)
     }
@@ -204,6 +233,7 @@ impl BackupStore for FolderStore {
     }
 
     fn delete(&self, id: BackupId, first: &str) -> io::Result<()> {
+        self.identity.check()?;
         let folder = self.folder.join(id.to_string());
         self.disk.list(&folder)?;
         self.remove(&folder.join(first))?;

@@ -30,6 +30,7 @@
 
 mod archive;
 mod coordinator;
+mod folder_identity;
 mod folder_store;
 mod format;
 mod ids;
@@ -41,17 +42,19 @@ mod restore;
 mod settings;
 mod status;
 mod stopped;
+mod writer;
 
 pub use archive::{PointQuery, Shipper, find_restore_point};
 pub use coordinator::{
     Backups, Driver, DriverRequest, DriverSettings, LocalState, PartFailures, ReadLocal, Recorder,
-    Scheduler, Submit, Verifier, record_starts,
+    RestorePointLag, Scheduler, Submit, Verifier, record_starts,
 };
+pub use folder_identity::FolderIdentity;
 pub use folder_store::FolderStore;
 pub use format::{Manifest, read_manifest};
 pub use ids::is_marker;
 pub use offline::OfflineStore;
-pub use owner::{ClusterFacts, ClusterSource, Owner};
+pub use owner::{ClusterFacts, ClusterSource, Owner, StoreMismatches};
 pub use part::PartSettings;
 pub use restore::{
     DocumentTarget, OnlineRestore, RestoreSettings, RestoreTarget, Restored, restore,
@@ -59,3 +62,4 @@ pub use restore::{
 };
 pub use settings::{BackupSettings, LocalDocuments};
 pub use stopped::{StoppedSettings, back_up_stopped};
+pub use writer::Ownership;

@@ -155,3 +155,13 @@ pub const VERIFY_AGAIN: std::time::Duration = std::time::Duration::from_secs(24 
 
 /// Backups that one verification tries, newest first: enough to get past a damaged one and its increments' newest.
 pub const VERIFY_BACKUPS_MAX: usize = 4;
+
+/// How long a backup waits for the cluster to adopt this broker's store: several polls of the brokers.
+pub(crate) const STORE_ADOPTION_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
+
+/// How long the fencing token of a bucket is not read again: 2 880 requests a day for each broker. For so long, a cluster may
+/// go on writing after a copy has taken its place.
+pub(crate) const WRITER_TOKEN_CACHED: std::time::Duration = std::time::Duration::from_secs(30);
+
+/// The newest backups among which a new leader looks for one of its own: enough for some clusters that share a store.
+pub(crate) const WRITER_BACKUPS_COMPARED: usize = 32;

@@ -3,8 +3,11 @@
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_broker_api::{BackupStatus, Lineage, Protection};
 use skep_protocol::FeatureLevel;
+
+use crate::writer::Looks;
 
 /// A cluster id and a lineage.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,23 +50,43 @@ pub struct ClusterFacts {
     pub message_partitions: u32,
     /// The replication factor.
     pub replication_factor: u32,
+    /// How this broker's stores differ from the cluster's.
+    pub mismatches: StoreMismatches,
+    /// The fencing tokens that it may have written to the backup store.
+    pub writer_tokens: Vec<u64>,
+}
+
+/// Why a broker's stores are not the cluster's, each with the remedy (ADR 79).
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StoreMismatches {
+    /// It writes nothing to its backup store.
+    pub backups: Option<String>,
+    /// Its backups would lack documents, so it coordinates none, and deletes none.
+    pub documents: Option<String>,
 }
 
 type Read = Box<dyn Fn() -> Option<ClusterFacts> + Send + Sync>;
 
 /// A late-bound source of [`ClusterFacts`], for components that start before the node does. The node connects it.
 #[derive(Clone, Default)]
-pub struct ClusterSource(Arc<OnceLock<Read>>);
+pub struct ClusterSource {
+    read: Arc<OnceLock<Read>>,
+    looks: Arc<Mutex<Looks>>,
+}
 
 impl ClusterSource {
     /// Sets the source, once the node runs.
     pub fn connect(&self, read: Read) {
-        self.0.get_or_init(|| read);
+        self.read.get_or_init(|| read);
+    }
+
+    pub(crate) fn looks(&self) -> MutexGuard<'_, Looks> {
+        self.looks.lock()
     }
 
     /// `None` until the cluster has formed.
     pub(crate) fn facts(&self) -> Option<ClusterFacts> {
-        self.0.get()?()
+        self.read.get()?()
     }
 }
 

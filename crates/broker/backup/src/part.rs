@@ -133,6 +133,9 @@ impl PartUpload {
     async fn write(mut self, captured: Result<CapturedPart, PartFailure>, copied: StepGuard) {
         // The cluster has not formed yet; the driver retries.
         let Some(cluster) = self.cluster.facts() else { return };
+        if let Some(reason) = &cluster.mismatches.backups {
+            return self.status.set_backup_failure(self.checkpoint, reason.clone());
+        }
         match BackupRequest::backup_of(&*self.store, &cluster, self.checkpoint, self.is_repeated) {
             Ok(Some(id)) => self.id = id,
             Ok(None) => return,

@@ -23,7 +23,7 @@ impl LocalDocuments {
     /// Whether a folder has documents, or cannot be read.
     #[must_use]
     pub fn exist_in(folder: &Path) -> bool {
-        !Documents::new(Folder(folder.to_owned())).is_empty().unwrap_or(false)
+        !Documents::new(Folder::local(folder)).is_empty().unwrap_or(false)
     }
 }
 
@@ -34,6 +34,8 @@ pub struct BackupSettings {
     pub store: Option<Arc<dyn BackupStore>>,
     /// The documents that backups include.
     pub documents: Option<Documents>,
+    /// Backups are meant to lack the documents.
+    pub omits_documents: bool,
     /// The store in the broker's data folder, if backups of the cluster may lack its documents.
     pub local_documents: Option<LocalDocuments>,
     /// When backups are taken automatically.

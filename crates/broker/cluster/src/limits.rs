@@ -157,3 +157,6 @@ pub(crate) const OVERLOAD_LATENESS_SHARE: u32 = 5;
 
 /// For how long: the queues that have grown meanwhile take seconds to drain.
 pub(crate) const OVERLOAD_LASTS: Duration = Duration::from_secs(5);
+
+/// How long an empty broker waits for the configuration that a peer has announced: several attempts to connect.
+pub(crate) const CONFIG_WAIT: Duration = Duration::from_secs(3);

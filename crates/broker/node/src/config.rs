@@ -1,16 +1,14 @@
 //! The configuration of a broker.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
-use skep_backup::{BackupSettings, FolderStore};
+use skep_backup::BackupSettings;
 use skep_broker_api::limits::{ERASE_WITHIN, STATE_CHECK_INTERVAL};
-use skep_broker_api::{BackupStore, ClusterSettings, Timeouts, Zone};
+use skep_broker_api::{ClusterSettings, Timeouts, Zone};
 use skep_data_folder::{DataLocation, FolderConfig, OpenState};
 use skep_documents::Documents;
 use skep_engine::limits::RunawayLimits;
-use skep_env::Disk;
 use skep_feed::Readers;
 use skep_protocol::FeatureLevel;
 use skep_view::View;
@@ -49,6 +47,8 @@ pub struct BrokerConfig {
     pub state_check_interval: Duration,
     /// The time in which deleted and expired data leaves this broker's files.
     pub erase_within: Duration,
+    /// The document store, which has to be the cluster's.
+    pub documents: Option<Documents>,
     /// The store from which the documents of that data are erased too. The view has to keep track of deletions for it.
     pub erased_documents: Option<Documents>,
     /// This broker keeps the feature level from rising above this one. It never lowers it.
@@ -89,6 +89,7 @@ impl Default for BrokerConfig {
             timeouts: Timeouts::default(),
             state_check_interval: STATE_CHECK_INTERVAL,
             erase_within: ERASE_WITHIN,
+            documents: None,
             erased_documents: None,
             max_feature_level: FeatureLevel::LATEST,
             client_address: String::new(),
@@ -118,19 +119,5 @@ impl BrokerConfig {
             partitions: self.partitions,
             state: self.state.clone(),
         }
-    }
-}
-
-/// The backup store, if any. A broker that keeps its data in memory has none.
-pub(crate) fn store_of(
-    config: &BrokerConfig,
-    disk: &Arc<dyn Disk>,
-) -> Option<Arc<dyn BackupStore>> {
-    let folder = || -> Option<Arc<dyn BackupStore>> {
-        Some(Arc::new(FolderStore::new(disk.clone(), config.backup_dir.clone()?)))
-    };
-    match config.data {
-        DataLocation::Memory => None,
-        DataLocation::Folder(_) => config.backups.store.clone().or_else(folder),
     }
 }

@@ -33,6 +33,7 @@
 //! Clock, disk, network, tasks and randomness come from `skep-env`, so all of this runs unchanged in the deterministic
 //! simulation (`skep-sim`). The crate contains no HTTP or gRPC types.
 
+mod absent_exporters;
 pub mod chaos;
 mod config;
 pub mod limits;

@@ -147,3 +147,23 @@ pub(crate) const ERASURE_QUERY_TIMEOUT: std::time::Duration = std::time::Duratio
 
 /// Views that are erased at a time. Each mostly waits between its steps, and holds a bit for each key of its history.
 pub(crate) const VIEWS_ERASED_AT_ONCE: usize = 8;
+
+/// How often a broker looks whether its disk is full. It hands over at the second look, so a checkpoint can free space first.
+pub(crate) const FULL_DISK_POLL: std::time::Duration = std::time::Duration::from_secs(2);
+
+/// How often a node compares its exporters and stores with the cluster's. It bounds the time in which a first document is
+/// not protected, and costs one `open` for each folder.
+pub(crate) const SETTINGS_POLL: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Longest wait for the ids of a broker's backup store, and for the commit of a setting. A slower broker counts as down.
+pub(crate) const SETTINGS_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
+
+/// Pause before a store that has failed is called again: a bucket bills every request.
+pub(crate) const STORE_RETRY_PAUSE: std::time::Duration = std::time::Duration::from_secs(5);
+
+/// How often the reader for an absent exporter reports its lag, and looks whether it was disabled.
+pub(crate) const ABSENT_EXPORTER_POLL: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// How long a broker has to find an unknown token in the backup store before it reports that: longer than a configuration
+/// takes to reach it, and than the pause after a failure.
+pub(crate) const RIVAL_WRITER_DELAY: std::time::Duration = std::time::Duration::from_secs(10);

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures::future::join_all;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use skep_broker_api::{BackupCall, ManageRequest, RpcError, TopologyChange};
+use skep_broker_api::{BackupCall, ManageRequest, RpcError, SettingsChange, TopologyChange};
 use skep_cluster::{Cluster, FolderHistory, Reconfiguration};
 use skep_feed::DeadLetterRequest;
 use skep_partition::Comparison;
@@ -55,6 +55,10 @@ pub(crate) enum NodeRequest {
     DeadLetters(DeadLetterRequest),
     /// For any broker; returns its `RetentionReport`. Earlier releases refuse it.
     Retention,
+    /// For the coordinator; returns nothing. Earlier releases refuse it.
+    ChangeSettings(SettingsChange),
+    /// For any broker; returns the ids of its backup store, or null if they are unknown. Earlier releases refuse it.
+    BackupStore,
     /// For any broker; returns its `BrokerReport`.
     Portrait,
     /// For the leader of a partition; returns a `GroupStatus`.

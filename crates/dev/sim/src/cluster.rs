@@ -205,6 +205,10 @@ impl SimCluster {
                     .borrow()
                     .iter()
                     .flat_map(|make| make(id, life.number))
+                    .filter(|it| {
+                        !node.lacks_exporter.get()
+                            || !it.name().starts_with(skep_feed::EXPORTER_PREFIX)
+                    })
                     .map(|inner| {
                         Arc::new(WhileAlive { life: life.clone(), inner }) as Arc<dyn Reader>
                     })
@@ -217,6 +221,7 @@ impl SimCluster {
                 timeouts: config.timeouts,
                 state_check_interval: config.state_check_interval,
                 erase_within: config.erase_within,
+                documents: None,
                 erased_documents: None,
             }))
         })
@@ -466,6 +471,8 @@ impl SimCluster {
         for id in self.nodes() {
             self.disk(id).heal();
             self.clock(id).correct();
+            self.node(id).set_unmounted(false);
+            self.node(id).set_lacks_exporter(false);
             if self.is_paused(id) {
                 self.resume(id);
             }

@@ -7,6 +7,7 @@ use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
 use crate::documents::{CONTENT, Documents, is_name, key_of};
 use crate::format::{Header, Stored};
 use crate::limits::CHUNK_BYTES;
+use crate::objects::Objects;
 use crate::objects::VersionVisitor;
 
 /// The documents that a series of archives holds, by name.

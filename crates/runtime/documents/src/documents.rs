@@ -9,6 +9,7 @@ use ring::digest::{SHA256, digest};
 use ring::rand::{SecureRandom, SystemRandom};
 
 use crate::format::{Header, Metadata, Stored, link_key, split_signature};
+use crate::identity::Identified;
 use crate::limits::{HEADER_BYTES_MAX, ID_BYTES_MAX, METADATA_BYTES_MAX};
 use crate::objects::{Objects, if_found};
 use crate::spool::{Content, Spool};
@@ -37,7 +38,7 @@ pub enum Error {
 /// A document store; cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Documents {
-    pub(crate) objects: Arc<dyn Objects>,
+    pub(crate) objects: Arc<Identified>,
     /// Held between reading an expired header and deleting its document, whose id may be reused.
     pub(crate) expiring: Arc<Mutex<()>>,
 }
@@ -85,7 +86,7 @@ pub(crate) fn random<const N: usize>() -> io::Result<[u8; N]> {
 impl Documents {
     /// The documents in this storage.
     pub fn new(objects: impl Objects + 'static) -> Self {
-        Self { objects: Arc::new(objects), expiring: Arc::default() }
+        Self { objects: Arc::new(Identified::new(objects)), expiring: Arc::default() }
     }
 
     /// Begins an upload.
@@ -93,7 +94,8 @@ impl Documents {
     /// # Errors
     /// When no temporary file can be created.
     pub fn spool(&self) -> Result<Spool, Error> {
-        Ok(Spool::new(self.objects.spool_folder()?)?)
+        let deadline = self.objects.mount().map(|it| it.1.clone()).unwrap_or_default();
+        Ok(Spool::new(self.objects.spool_folder()?, &deadline)?)
     }
 
     /// Stores a document without a tenant.

@@ -5,6 +5,7 @@ use std::io::{self, ErrorKind};
 use crate::documents::{Documents, is_name, key_of};
 use crate::format::Header;
 use crate::limits::ABANDONED_AFTER_MS;
+use crate::objects::Objects;
 
 const EXPIRY: &str = "expiry";
 

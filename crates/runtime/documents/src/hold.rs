@@ -12,7 +12,7 @@ use crate::archive::append;
 use crate::documents::{Documents, is_name, key_of, random};
 use crate::expiry::sortable;
 use crate::format::Stored;
-use crate::objects::if_found;
+use crate::objects::{Objects, if_found};
 
 const HOLDS: &str = "holds";
 const HELD: &str = "held";

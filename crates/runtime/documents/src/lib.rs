@@ -10,6 +10,7 @@
 //! | `erasure` | finds the documents of deleted instances |
 //! | `archive` | all documents as one stream, for backups |
 //! | `hold` | keeps deleted documents until a running backup has them |
+//! | `identity` | refuses a store that is not the cluster's, such as an empty mount point |
 //! | `objects` | the storage trait, with a folder and memory; `skep-object-storage` adds buckets |
 //!
 //! Every call may block.
@@ -23,6 +24,7 @@ mod erasure;
 mod expiry;
 mod format;
 mod hold;
+mod identity;
 pub mod limits;
 mod objects;
 mod spool;

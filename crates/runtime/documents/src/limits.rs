@@ -20,3 +20,6 @@ pub const ABANDONED_AFTER_MS: i64 = 3_600_000;
 
 /// Bytes that are copied at once; enough to make the cost of a call negligible.
 pub const CHUNK_BYTES: usize = 128 * 1024;
+
+/// Files that one call lists, with their versions: a second at a millisecond of latency.
+pub(crate) const LISTED_AT_ONCE: usize = if cfg!(test) { 2 } else { 1_000 };

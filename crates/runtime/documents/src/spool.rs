@@ -7,14 +7,14 @@ use std::path::{Path, PathBuf};
 
 use data_encoding::HEXLOWER;
 use ring::digest::{Context, SHA256};
-use skep_env::{Disk, OsDisk};
+use skep_env::{Deadline, Disk, OsDisk, Timed};
 
 use crate::limits::DISK_RESERVE_BYTES;
 
 /// An unnamed temporary file, which not even a crash leaves behind.
 pub struct Spool {
     folder: PathBuf,
-    file: File,
+    file: Timed<File>,
     /// Where the current content begins and ends.
     start: u64,
     end: u64,
@@ -29,8 +29,9 @@ pub struct Content {
 }
 
 impl Spool {
-    pub(crate) fn new(folder: PathBuf) -> io::Result<Self> {
-        let file = tempfile::tempfile_in(&folder).map_err(|error| {
+    pub(crate) fn new(folder: PathBuf, deadline: &Deadline) -> io::Result<Self> {
+        let path = folder.clone();
+        let file = deadline.open(|| tempfile::tempfile_in(path)).map_err(|error| {
             io::Error::other(format!(
                 "cannot buffer an upload in {}: {error}; make it writable",
                 folder.display()
@@ -44,10 +45,13 @@ impl Spool {
     /// # Errors
     /// `StorageFull` before the disk is full.
     pub fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
-        check_space(&self.folder, bytes.len() as u64)?;
-        self.file.seek(SeekFrom::Start(self.end))?;
+        let (folder, length, end) = (self.folder.clone(), bytes.len() as u64, self.end);
+        self.file.run(move |file| {
+            check_space(&folder, length)?;
+            file.seek(SeekFrom::Start(end))
+        })?;
         self.file.write_all(bytes)?;
-        self.end += bytes.len() as u64;
+        self.end += length;
         self.hash.update(bytes);
         Ok(())
     }
@@ -61,7 +65,7 @@ impl Spool {
 
     pub(crate) fn read(&mut self, content: &Content) -> io::Result<impl Read> {
         self.file.seek(SeekFrom::Start(content.start))?;
-        Ok((&self.file).take(content.size))
+        Ok((&mut self.file).take(content.size))
     }
 }
 

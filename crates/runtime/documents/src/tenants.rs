@@ -9,6 +9,7 @@ use std::io::{self, ErrorKind};
 
 use crate::documents::{Documents, Error, check_id, is_name, key_of, name_of};
 use crate::format::{Header, Stored};
+use crate::objects::Objects;
 
 const OVERFLOW: &str = "overflow";
 

@@ -31,7 +31,7 @@ fn get(documents: &Documents, id: &str, now_ms: i64) -> Result<Vec<u8>, Error> {
 
 fn with_each_store(test: impl Fn(Documents)) {
     let folder = tempfile::tempdir().unwrap();
-    test(Documents::new(Folder(folder.path().join("a/b"))));
+    test(Documents::new(Folder::local(folder.path().join("a/b"))));
     test(Documents::new(Memory::default()));
 }
 
@@ -98,7 +98,7 @@ fn damage_fails_reads_and_exports_but_not_the_deletion() {
         [|it| _ = it.pop(), |it| *it.last_mut().unwrap() ^= 1, Vec::clear];
     for damage in damages {
         let folder = tempfile::tempdir().unwrap();
-        let documents = Documents::new(Folder(folder.path().to_owned()));
+        let documents = Documents::new(Folder::local(folder.path().to_owned()));
         let header = put(&documents, "a", b"abc", None, 0).unwrap();
         assert!(header.content_hash.starts_with("ba7816bf8f01cfea"), "the test vector of FIPS 180");
         fs::write(folder.path().join("content/.DS_Store"), "").unwrap();
@@ -345,6 +345,6 @@ fn a_sweep_ends_an_expired_hold_and_its_export_fails() {
 #[test]
 fn a_hold_does_not_create_a_store() {
     let folder = tempfile::tempdir().unwrap();
-    Hold::new(Documents::new(Folder(folder.path().join("store"))), 100).place().unwrap();
+    Hold::new(Documents::new(Folder::local(folder.path().join("store"))), 100).place().unwrap();
     assert!(!folder.path().join("store").exists());
 }

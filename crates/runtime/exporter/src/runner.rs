@@ -10,7 +10,10 @@ use std::time::Duration;
 
 use crate::repeat::read_batch;
 use skep_env::watch;
-use skep_feed::{DeadLetterRequest, Entry, Feed, News, Place, Reader, Reading, RunsOn, Timelines};
+use skep_feed::{
+    DeadLetterRequest, EXPORTER_PREFIX, Entry, Feed, News, Place, Reader, Reading, RunsOn,
+    Timelines,
+};
 use skep_protocol::{
     Caller, ErrorIntent, ErrorRecord, NO_KEY, PartitionId, Payload, Record, RecordType,
 };
@@ -38,7 +41,7 @@ pub(crate) struct Exporter<T> {
 
 impl<T: Target> Exporter<T> {
     pub(crate) fn new(plan: Plan, target: T, control: Arc<Control>) -> Self {
-        let reader = format!("exporter-{}", plan.name);
+        let reader = format!("{EXPORTER_PREFIX}{}", plan.name);
         Self { reader, plan: Arc::new(plan), target, control }
     }
 }

@@ -230,5 +230,8 @@ pub trait Reader: Send + Sync + fmt::Debug {
     fn read(&self, feed: Box<dyn Feed>) -> Reading;
 }
 
+/// The name of an exporter's reader is this, followed by the name of the exporter.
+pub const EXPORTER_PREFIX: &str = "exporter-";
+
 /// The readers of a node.
 pub type Readers = Vec<Arc<dyn Reader>>;

@@ -1,9 +1,11 @@
 //! Opens the backup store of a broker.
 
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use skep_config::{BackupConfig, BackupLocation, check_writable};
+use skep_env::{Deadline, blocking};
 use skep_node::BackupSettings;
 use skep_object_storage::Bucket;
 use skep_terminal::failure::Failure;
@@ -16,7 +18,10 @@ pub(crate) fn open(config: &BackupConfig) -> Result<(Option<PathBuf>, BackupSett
         None => (None, settings),
         Some(BackupLocation::Folder(folder)) => {
             // It is enough for a restore, so the broker starts.
-            if let Err(problem) = check_writable(&folder) {
+            let checked = folder.clone();
+            let check =
+                move || check_writable(&checked).map_err(|it| io::Error::other(it.to_string()));
+            if let Err(problem) = blocking(|| Deadline::of_share(&folder).run(check)) {
                 tracing::error!("backups will fail: {problem}");
             }
             (Some(folder), settings)

@@ -16,7 +16,7 @@ use skep_terminal::failure::Failure;
 /// When its settings are invalid.
 pub fn open_documents(location: &DocumentLocation) -> Result<Documents, Failure> {
     Ok(match location {
-        DocumentLocation::Folder(folder) => Documents::new(Folder(folder.clone())),
+        DocumentLocation::Folder(folder) => Documents::new(Folder::shared(folder)),
         DocumentLocation::Bucket(config) => {
             Documents::new(Bucket::new(config).map_err(Failure::Start)?)
         }
@@ -43,7 +43,7 @@ pub(crate) async fn local(
     let (own, used) = (own_folder(broker).filter(|it| it.exists())?, used?.store.clone());
     let folder = own.clone();
     let is_covered = tokio::task::spawn_blocking(move || {
-        let local = Documents::new(Folder(folder)).snapshot()?;
+        let local = Documents::new(Folder::local(folder)).snapshot()?;
         Ok(local.count() == 0 || used.snapshot()?.covers(&local))
     });
     match is_covered.await.unwrap_or_else(|error| Err(std::io::Error::other(error))) {
@@ -90,7 +90,7 @@ pub(crate) fn of_node(
     } else if broker.is_some_and(|it| it.in_memory && it.cluster.is_none()) {
         Some(Documents::new(Memory::default()))
     } else {
-        broker.and_then(local_folder).map(|it| Documents::new(Folder(it)))
+        broker.and_then(local_folder).map(|it| Documents::new(Folder::local(it)))
     };
     Ok(store.map(|store| DocumentSettings {
         store,

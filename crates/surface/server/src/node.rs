@@ -109,6 +109,8 @@ impl Server {
             .as_ref()
             .filter(|_| config.common.documents.is_backed_up)
             .map(|it| it.store.clone());
+        broker.backups.omits_documents = !config.common.documents.is_backed_up;
+        broker.documents = documents.as_ref().map(|it| it.store.clone());
         broker.erased_documents = documents::erased(config, documents.as_ref())?;
         broker.backups.local_documents = documents::local(config, documents.as_ref()).await;
         let node = RunningNode::start(broker, environment).await.map_err(start_failure)?;
@@ -151,7 +153,10 @@ impl Server {
         let token = settings.common.chaos_token.as_ref();
         let environment = opened.certificates.secure(Environment::system());
         let (environment, chaos) = with_chaos(environment, token, None, false);
-        let node = RunningNode::start_gateway(config, environment).await.map_err(start_failure)?;
+        let store = documents.as_ref().map(|it| it.store.clone());
+        let node = RunningNode::start_gateway_with(config, store, environment)
+            .await
+            .map_err(start_failure)?;
         protection::admit(settings.common.access.policy, &node).await?;
         let extras = Extras {
             chaos,

@@ -72,7 +72,7 @@ pub enum BackupError {
 impl BackupError {
     /// A failure of the backup store, with a remedy.
     pub fn store(error: &io::Error) -> Self {
-        let reason = if RemoteError::caused(error) {
+        let reason = if RemoteError::caused(error) || error.kind() == io::ErrorKind::TimedOut {
             error.to_string()
         } else if error.kind() == io::ErrorKind::ReadOnlyFilesystem {
             format!(

@@ -186,7 +186,7 @@ impl<S: BackupStore + ?Sized> Listing for Uncached<'_, S> {
     }
 }
 
-/// A failed request to object storage, with cause and remedy, inside an [`io::Error`]. It does not mean that the
+/// A failed request to object storage or a share, with cause and remedy, inside an [`io::Error`]. It does not mean that the
 /// backup is damaged.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]

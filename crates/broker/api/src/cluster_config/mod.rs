@@ -4,6 +4,7 @@
 //! group replicates them, and they are broadcast to all other nodes.
 
 mod operation;
+mod shared_settings;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,6 +18,7 @@ use crate::recovery::Recovery;
 use crate::refusal::Refusal;
 
 pub use operation::{Change, ChangeStatus, CompletedOperation, FinishedChange, Operation};
+pub use shared_settings::{SettingsChange, SharedSettings};
 
 /// The format version of the configuration that this release reads and writes.
 pub(crate) const CONFIG_FORMAT: u32 = 1;
@@ -97,6 +99,9 @@ pub struct ClusterConfig {
     /// Recovery mode and the online restore. Needs feature level 3.
     #[serde(default, skip_serializing_if = "Recovery::is_unused")]
     pub recovery: Recovery,
+    /// The exporters and stores. Needs feature level 5.
+    #[serde(default, skip_serializing_if = "SharedSettings::is_empty")]
+    pub settings: SharedSettings,
     /// The pending change.
     pub pending: Option<Change>,
     /// The last finished change.
@@ -141,6 +146,7 @@ impl ClusterConfig {
             exporters: BTreeMap::new(),
             given_up: Vec::new(),
             recovery: Recovery::default(),
+            settings: SharedSettings::default(),
             pending: None,
             last: None,
         };

@@ -6,6 +6,7 @@
 //! # Layout of `archive/<lineage>-<hash of the cluster id>/`
 //! - `partition-P/<segment>.log`: see [`Segment`].
 //! - `points/<time>-<base>-<marker>-<start of the incarnation>.json`: the manifest of a restore point.
+//! - `writer/token`: see the module `writer`.
 //! - `documents/<base>-<marker>.json`, `.archive`: the documents that changed.
 
 mod documents;
@@ -44,7 +45,7 @@ impl<'a> Archive<'a> {
         Ok(Self { files, root: format!("{}-{cluster:08x}", owner.lineage.id) })
     }
 
-    fn key(&self, folder: &str, name: &str) -> String {
+    pub(crate) fn key(&self, folder: &str, name: &str) -> String {
         format!("{}/{folder}/{name}", self.root)
     }
 
@@ -62,7 +63,7 @@ impl<'a> Archive<'a> {
         file.finish()
     }
 
-    fn open(&self, folder: &str, name: &str) -> io::Result<Box<dyn Read + Send>> {
+    pub(crate) fn open(&self, folder: &str, name: &str) -> io::Result<Box<dyn Read + Send>> {
         let key = self.key(folder, name);
         self.files.open_file(&key).map_err(|error| match error.kind() {
             io::ErrorKind::NotFound => broken(format!("the file archive/{key} is missing")),

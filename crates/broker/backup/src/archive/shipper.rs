@@ -19,7 +19,8 @@ use crate::archive::segment::Segment;
 use crate::format::log_file;
 use crate::format::part_folder;
 use crate::limits;
-use crate::owner::ClusterSource;
+use crate::owner::{ClusterFacts, ClusterSource};
+use crate::writer::Ownership;
 
 /// The log reader that uploads the log to the archive.
 #[derive(Clone)]
@@ -218,9 +219,18 @@ impl Shipping {
         Some(())
     }
 
-    /// Uploads the open segment; `None` until the cluster has formed.
+    /// Uploads the open segment; `None` until the cluster has formed, and while another copy of it owns the archive.
     fn upload(&self, segment: &Segment) -> Option<io::Result<()>> {
-        let owner = self.shipper.cluster.facts()?.owner;
+        let ClusterFacts { owner, mismatches, .. } = self.shipper.cluster.facts()?;
+        if let Some(reason) = mismatches.backups {
+            return Some(Err(io::Error::other(reason)));
+        }
+        match self.shipper.cluster.ownership(&*self.shipper.store, &|| None) {
+            // The node reports it, unless it only has yet to learn a new token.
+            Ok(Ownership::Foreign(_) | Ownership::Overtaken(_)) => return None,
+            Ok(_) => {}
+            Err(error) => return Some(Err(error)),
+        }
         let segment = Segment { started_ms: owner.lineage.started_ms.cast_unsigned(), ..*segment };
         let archive = Archive::of(&*self.shipper.store, &owner);
         let folder = part_folder(self.feed.partition());
@@ -236,7 +246,7 @@ mod tests {
 
     use super::*;
     use crate::folder_store::FolderStore;
-    use crate::owner::{ClusterFacts, Owner};
+    use crate::owner::Owner;
 
     struct EmptyFeed;
 
@@ -266,6 +276,8 @@ mod tests {
         let store = Arc::new(FolderStore::new(Arc::new(MemoryDisk::new()), "/backups"));
         let owner = Owner { cluster_id: "c".to_owned(), lineage: Lineage::default() };
         let facts = ClusterFacts {
+            mismatches: crate::owner::StoreMismatches::default(),
+            writer_tokens: Vec::new(),
             owner: owner.clone(),
             follows_loss: false,
             level: FeatureLevel::LATEST,

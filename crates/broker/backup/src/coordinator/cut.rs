@@ -76,6 +76,10 @@ impl DriverSettings {
     /// Creates the marker that follows checkpoint `last` on all partitions. Fails with a conflict if another checkpoint
     /// interferes.
     pub(crate) async fn cut(&self, cluster: &ClusterFacts, last: u64) -> Result<Cut, BackupError> {
+        // A cut outlasts an outage of the store.
+        if let Err(error @ BackupError::Unavailable { .. }) = self.check_stores() {
+            return Err(error);
+        }
         let checkpoint = next_checkpoint(last, true);
         let position = async |partition: PartitionId| {
             let (is_new, found) = self.create_checkpoint(partition, checkpoint).await?;

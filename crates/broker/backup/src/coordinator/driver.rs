@@ -31,6 +31,7 @@ use crate::offline;
 use crate::owner::{ClusterFacts, ClusterSource};
 use crate::status;
 use crate::status::{Requester, located, unfinished};
+use crate::writer::Ownership;
 
 /// Sends a command to the leader of a partition.
 pub type Submit = Box<
@@ -77,6 +78,21 @@ impl DriverSettings {
     /// The timeout of a backup, in microseconds.
     pub(crate) fn timeout_us(&self) -> u64 {
         self.store.url().map_or(limits::BACKUP_US_MAX, |_| limits::BACKUP_REMOTE_US_MAX)
+    }
+
+    /// Fails if a store of this broker is not the cluster's, or another copy of the cluster writes to it. `Store` if that is
+    /// unknown.
+    pub(crate) fn check_stores(&self) -> Result<(), BackupError> {
+        let mismatches = self.cluster.facts().map(|it| it.mismatches).unwrap_or_default();
+        if let Some(reason) = mismatches.backups.or(mismatches.documents) {
+            return Err(BackupError::Unavailable { reason });
+        }
+        match self.cluster.ownership(&*self.store, &|| (self.local)().leaders_checkpoint()) {
+            Ok(Ownership::Foreign(reason) | Ownership::Overtaken(reason)) => {
+                Err(BackupError::Unavailable { reason })
+            }
+            other => other.map(drop).map_err(|error| BackupError::store(&error)),
+        }
     }
 
     /// Whether backups may be incremental, and odd checkpoints are markers.
@@ -189,7 +205,7 @@ impl Driver {
             "the backup is complete"
         );
         if manifest.is_base
-            && self.check_not_recovering().is_ok()
+            && self.check_may_delete().is_ok()
             && let Err(error) = prune(store, &owner, manifest.partitions.len(), &self.requester())
         {
             tracing::warn!(%error, "cannot delete the archived log before the oldest backup");
@@ -244,7 +260,12 @@ impl Driver {
         let cluster = self.settings.cluster.facts();
         let cluster =
             cluster.ok_or_else(|| BackupError::Unavailable { reason: unknown.to_owned() })?;
-        let refreshed = self.refresh();
+        let mut refreshed = self.refresh().and_then(|()| self.settings.check_stores());
+        if matches!(refreshed, Err(BackupError::Unavailable { .. })) {
+            // The cluster may be about to adopt a new store, or this broker about to learn a new token.
+            tokio::time::sleep(limits::STORE_ADOPTION_WAIT).await;
+            refreshed = self.settings.check_stores();
+        }
         if !order.is_automatic {
             // Reject a bad id early, before the slow requests to the partitions.
             self.rules(&cluster, 0).check(order.id)?;
@@ -261,6 +282,12 @@ impl Driver {
         let request = self.request(created_at_ms, &cluster, &rules);
         let request = BackupRequest { is_scheduled: order.is_scheduled, ..request };
         let order = TakeRequest { id, ..order };
+        if let Err(error @ BackupError::Unavailable { .. }) = refreshed {
+            // For the alert on failed backups.
+            self.catalog.note_failure(Summary::of(&failure(id, request, &error, false).status));
+            self.publish();
+            return Err(error);
+        }
         let started = match refreshed {
             Ok(()) => self.start(order, request.clone(), cluster, &rules).await,
             // The id of an existing backup must not be reported as FAILED.
@@ -483,9 +510,9 @@ impl Driver {
     }
 
     /// A restore may need any backup. This also stops a retention run that began before the mode changed.
-    fn check_not_recovering(&self) -> Result<(), BackupError> {
+    fn check_may_delete(&self) -> Result<(), BackupError> {
         if !(self.settings.local)().is_recovering {
-            return Ok(());
+            return self.settings.check_stores();
         }
         let reason = "backups cannot be deleted or reset in recovery mode, because a restore may need them; leave \
                       it with PATCH /v2/mode?mode=PROCESSING";
@@ -493,7 +520,7 @@ impl Driver {
     }
 
     pub(super) fn delete(&mut self, id: BackupId) -> Result<(), BackupError> {
-        self.check_not_recovering()?;
+        self.check_may_delete()?;
         match offline::delete(&*self.settings.store, id, &self.requester()) {
             Err(BackupError::NotFound { .. }) if self.failures.get(id).is_some() => {}
             other => other?,

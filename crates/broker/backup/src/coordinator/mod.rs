@@ -17,7 +17,7 @@ mod verifier;
 
 pub use driver::{Driver, DriverRequest, DriverSettings, Submit};
 pub use handle::Backups;
-pub use recorder::Recorder;
+pub use recorder::{Recorder, RestorePointLag};
 pub use running::PartFailures;
 pub use scheduler::{LocalState, ReadLocal, Scheduler};
 pub use successor::record_starts;

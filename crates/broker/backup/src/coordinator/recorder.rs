@@ -5,6 +5,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_broker_api::{BackupError, BackupId, BackupState};
 use skep_engine::checkpoint_order::is_after;
 use skep_protocol::FeatureLevel;
@@ -28,6 +29,25 @@ pub struct Recorder {
     pub backups: Backups,
     /// The time between two restore points.
     pub interval: Duration,
+    /// Gets the time of each.
+    pub lag: Arc<RestorePointLag>,
+}
+
+/// The age of the last restore point. It is computed when it is read, so it grows while the recorder waits for the store.
+#[derive(Debug, Default)]
+pub struct RestorePointLag(Mutex<Option<(u64, u64)>>);
+
+impl RestorePointLag {
+    /// Records the age at a time, both in monotonic microseconds.
+    fn set(&self, at_us: u64, age_us: u64) {
+        *self.0.lock() = Some((at_us, age_us));
+    }
+
+    /// The age at a monotonic time; zero unless this broker records the restore points.
+    pub fn at(&self, now_us: u64) -> Duration {
+        let age = |(at_us, age_us): (u64, u64)| now_us.saturating_sub(at_us).saturating_add(age_us);
+        Duration::from_micros(self.0.lock().map_or(0, age))
+    }
 }
 
 /// The recorder's state during one term as leader. Times are monotonic microseconds.
@@ -40,8 +60,6 @@ struct Progress {
     full: (u64, u64),
     /// The documents of the last restore point, and its base.
     documents: Option<(BackupId, DocumentChain)>,
-    /// A time, and the restore point lag at that time.
-    lag: (u64, u64),
     has_read_lag: bool,
     next_base_us: u64,
     base_requests: u32,
@@ -66,7 +84,7 @@ fn micros(duration: Duration) -> u64 {
 impl Recorder {
     /// Runs until it is dropped.
     pub async fn run(self) {
-        let (mut leading, lag) = (None, metrics::gauge!("skep_backup_restore_point_lag_seconds"));
+        let mut leading = None;
         loop {
             let is_waiting = leading.as_ref().is_some_and(|it: &Progress| !it.pending.is_empty());
             let pause_ms =
@@ -76,17 +94,18 @@ impl Recorder {
             let Some(cluster) = cluster.filter(|_| (self.settings.local)().leads_first_partition)
             else {
                 leading = None;
-                lag.set(0.0);
+                *self.lag.0.lock() = None;
                 continue;
             };
             let now_us = self.now_us();
+            if leading.is_none() {
+                self.lag.set(now_us, 0);
+            }
             let progress = leading.get_or_insert_with(|| Progress {
-                lag: (now_us, 0),
                 // Give the scheduler time to take the first backup.
                 next_base_us: now_us + micros(limits::ARCHIVE_FIRST_BASE_WAIT),
                 ..Progress::default()
             });
-            lag.set((now_us.saturating_sub(progress.lag.0) + progress.lag.1) as f64 / 1e6);
             if let Err(problem) = self.step(&cluster, progress).await {
                 let problem = problem.to_string();
                 if progress.problem.as_ref() != Some(&problem) {
@@ -115,7 +134,7 @@ impl Recorder {
             let now_ms = self.settings.clock.now_ms();
             if let Some(last) = archive.points()?.iter().rfind(|it| !is_future(it.at_ms, now_ms)) {
                 let age_ms = u64::try_from(now_ms - last.at_ms).unwrap_or(0);
-                progress.lag = (self.now_us(), age_ms.saturating_mul(1_000));
+                self.lag.set(self.now_us(), age_ms.saturating_mul(1_000));
             }
             progress.has_read_lag = true;
         }
@@ -221,6 +240,7 @@ impl Recorder {
  settings, and can write to the same store"
             )));
         }
+        self.settings.check_stores().map_err(io::Error::other)?;
         let own = self.backups.summaries().await.map_err(io::Error::other)?;
         let bases = || own.iter().filter(|it| it.is_base);
         let is_earlier = |it: &&Summary| is_after(cut.checkpoint, it.checkpoint);
@@ -234,7 +254,8 @@ impl Recorder {
                 return Ok(true);
             }
             Ok(Some(point)) => {
-                (progress.lag, progress.problem) = ((at_us, 0), None);
+                self.lag.set(at_us, 0);
+                progress.problem = None;
                 if !has_long_chain(&point) {
                     progress.base_requests = 0;
                     return Ok(true);

@@ -214,6 +214,10 @@ impl RunningBackup {
 
     /// A failure that a broker could not write to the store. Polls the brokers for more.
     fn reported_failure(&mut self, settings: &DriverSettings, now_us: u64) -> Option<String> {
+        // The other brokers would look for the request in their own store.
+        if let Some(reason) = settings.cluster.facts().and_then(|it| it.mismatches.backups) {
+            return Some(reason);
+        }
         let interval_us = skep_env::knob!(limits::BACKUP_ASK_AGAIN_US);
         if self.reported_us.take_if(|at_us| now_us.saturating_sub(*at_us) >= interval_us).is_some()
         {
@@ -519,6 +523,8 @@ mod tests {
             part_failures: Box::new(|_| Box::pin(std::future::pending())),
         };
         let cluster = ClusterFacts {
+            mismatches: crate::owner::StoreMismatches::default(),
+            writer_tokens: Vec::new(),
             owner: source.owner(),
             follows_loss: false,
             level: FeatureLevel::LATEST,

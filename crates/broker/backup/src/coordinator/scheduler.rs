@@ -29,6 +29,14 @@ pub struct LocalState {
 /// Reads the [`LocalState`].
 pub type ReadLocal = Arc<dyn Fn() -> LocalState + Send + Sync>;
 
+impl LocalState {
+    /// The last checkpoint, if this node leads partition 1, so that no other has a later one.
+    #[must_use]
+    pub fn leaders_checkpoint(&self) -> Option<u64> {
+        self.leads_first_partition.then_some(self.checkpoint)
+    }
+}
+
 /// The settings of the scheduler.
 pub struct Scheduler {
     /// The handle to the backup driver.

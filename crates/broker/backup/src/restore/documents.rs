@@ -64,7 +64,7 @@ pub(super) fn plan(
 }
 
 pub(crate) fn in_data_folder(folder: &Path) -> Documents {
-    Documents::new(Folder(folder.join(DOCUMENTS_FOLDER)))
+    Documents::new(Folder::local(folder.join(DOCUMENTS_FOLDER)))
 }
 
 impl Plan {

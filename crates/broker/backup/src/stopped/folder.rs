@@ -98,6 +98,8 @@ impl Folders {
             return Err(failed(path, reason));
         }
         let cluster = ClusterFacts {
+            mismatches: crate::owner::StoreMismatches::default(),
+            writer_tokens: Vec::new(),
             owner: Owner { cluster_id: node.cluster_id.clone(), lineage: incarnation.lineage },
             follows_loss: incarnation.follows_loss(),
             // A broker that was down may have missed a rise.

@@ -3,21 +3,21 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use skep_broker_api::{ClusterConfig, NodeName};
 use skep_env::BlockingMutex;
 use skep_raft::quorum;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::incarnation::{
     Claim, ClaimStatus, FencingDecision, Formation, Incarnation, StoredIncarnation, formation,
     judge,
 };
 use crate::limits::{
-    BACKOFF_MAX, CONFLICT_MEMORY, FORMATION_MARGIN, FORMATION_POLL, FORMATION_WARNING_DELAY,
-    GATEWAY_FALLBACK_DELAY,
+    BACKOFF_MAX, CONFIG_WAIT, CONFLICT_MEMORY, FORMATION_MARGIN, FORMATION_POLL,
+    FORMATION_WARNING_DELAY, GATEWAY_FALLBACK_DELAY,
 };
 use crate::network::frame::Hello;
 use crate::network::node::Cluster;
@@ -30,6 +30,8 @@ pub(super) struct Unlinked {
     claims: Mutex<BTreeMap<u32, Claim>>,
     /// This process has had a handshake with a broker while its own folder was empty.
     was_empty: AtomicBool,
+    /// The newest configuration version that a peer had while this broker had no incarnation.
+    peers_version: AtomicU64,
     /// Why this broker has no incarnation yet.
     waiting_for: Mutex<Option<String>>,
     /// The last problem with each broker of another incarnation.
@@ -99,6 +101,7 @@ impl Cluster {
         }
         if before.claim.status == ClaimStatus::Empty {
             self.unlinked.was_empty.store(true, Ordering::Release);
+            self.unlinked.peers_version.fetch_max(theirs.config_version, Ordering::AcqRel);
             // The replicas have to know the level when they start.
             let _ = self.admit_level(theirs);
         }
@@ -301,6 +304,20 @@ impl Cluster {
             tracing::error!(reason, "refused a broker of another incarnation or history");
         }
         reason
+    }
+
+    /// On a broker that began empty: waits briefly until its peers' configuration has replaced the one from its flags. Its
+    /// replicas have to know the cluster's exporters when they start.
+    pub async fn await_peers_config(&self) {
+        let (version, mut configs) = (&self.unlinked.peers_version, self.parts.known.subscribe());
+        let wanted = version.load(Ordering::Acquire);
+        let _ = timeout(
+            CONFIG_WAIT,
+            configs.wait_for(|it| it.as_ref().is_none_or(|it| it.version >= wanted)),
+        )
+        .await
+        .map(drop);
+        version.store(0, Ordering::Release);
     }
 
     /// Discards the claim of a broker that is no longer reachable.

@@ -200,6 +200,10 @@ impl Backend for RunningNode {
         self.0.broken_links()
     }
 
+    fn settings_warnings(&self) -> Vec<String> {
+        self.0.settings_warnings()
+    }
+
     fn retention_warning(&self) -> Option<String> {
         Self::retention_warning(self)
     }

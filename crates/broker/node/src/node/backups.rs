@@ -4,9 +4,9 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use skep_backup::{
-    BackupSettings, Backups, ClusterFacts, ClusterSource, Driver, DriverSettings, LocalState,
-    Owner, PartFailures, ReadLocal, Recorder, Scheduler, Shipper, Submit, Verifier, is_marker,
-    record_starts,
+    BackupSettings, Backups, ClusterFacts, ClusterSource, Driver, DriverSettings, FolderStore,
+    LocalState, Owner, PartFailures, ReadLocal, Recorder, RestorePointLag, Scheduler, Shipper,
+    Submit, Verifier, is_marker, record_starts,
 };
 use skep_broker_api::{
     BackupCall, BackupError, BackupId, BackupStore, BrokerError, Environment, InvariantMonitor,
@@ -19,8 +19,9 @@ use skep_partition::ReplicaHandle;
 use skep_protocol::{Command, FeatureLevel, PartitionId};
 use tokio::sync::oneshot;
 
-use crate::config::{BrokerConfig, store_of};
+use crate::config::BrokerConfig;
 use crate::limits;
+use crate::node::shared_settings::OwnBackupStore;
 use crate::node::{NodeState, RunningNode};
 use crate::replica::Replicas;
 use crate::rpc::{self, NodeRequest, call_all};
@@ -30,6 +31,8 @@ pub(super) struct RunningBackups {
     handle: Backups,
     store: Arc<dyn BackupStore>,
     pub(super) restorability: watch::Receiver<Option<Restorability>>,
+    /// `None` without continuous backup.
+    lag: Option<Arc<RestorePointLag>>,
     _alive: Vec<oneshot::Sender<()>>,
 }
 
@@ -39,14 +42,28 @@ impl Drop for RunningBackups {
     }
 }
 
-/// Adds the log shipper to the configuration before the replicas start, and returns the backup store.
+/// Puts the backup store and the log shipper into the configuration before the replicas start, and returns that store. A
+/// broker that keeps its data in memory has none.
 pub(super) fn prepare(
     config: &mut BrokerConfig,
     disk: &Arc<dyn Disk>,
     invariants: &InvariantMonitor,
-) -> Option<Arc<dyn BackupStore>> {
+) -> Option<OwnBackupStore> {
     config.backups.cluster = ClusterSource::default();
-    let store = store_of(config, disk)?;
+    let cluster = config.backups.cluster.clone();
+    let own = match (&config.data, config.backups.store.take(), &config.backup_dir) {
+        (DataLocation::Memory, ..) | (_, None, None) => return None,
+        (_, Some(store), _) => OwnBackupStore { store, folder: None, cluster },
+        (_, None, Some(folder)) => {
+            let store = FolderStore::with_deadline(disk.clone(), folder);
+            OwnBackupStore {
+                folder: Some(store.identity().clone()),
+                store: Arc::new(store),
+                cluster,
+            }
+        }
+    };
+    let store = config.backups.store.insert(own.store.clone());
     if let (Some(archiving), DataLocation::Folder(folder)) =
         (config.backups.archiving, &config.data)
     {
@@ -60,7 +77,7 @@ pub(super) fn prepare(
         }));
         config.view.iter().for_each(|view| view.skip_markers(is_marker));
     }
-    Some(store)
+    Some(own)
 }
 
 /// Submits commands to partitions, without keeping the node alive.
@@ -84,6 +101,14 @@ impl RunningNode {
     pub fn backups(&self) -> Result<Backups, BackupError> {
         let backups = self.0.backups.lock();
         backups.as_ref().map(|it| it.handle.clone()).ok_or(BackupError::NotConfigured)
+    }
+
+    pub(super) fn publish_restore_point_lag(&self) {
+        let Some(lag) = self.0.backups.lock().as_ref().and_then(|it| it.lag.clone()) else {
+            return;
+        };
+        metrics::gauge!("skep_backup_restore_point_lag_seconds")
+            .set(lag.at(self.clock().monotonic_us()));
     }
 
     /// Runs a client of the driver on a thread of its own, until the returned sender is dropped.
@@ -152,9 +177,10 @@ impl RunningNode {
         let verifier =
             Verifier { settings: settings.clone(), backups: backups.clone(), is_automatic, result };
         let mut alive = vec![self.spawn_client("skep-verify", env, || verifier.run())?];
-        if let Some(continuous) = continuous {
+        let lag = continuous.map(|_| Arc::<RestorePointLag>::default());
+        if let Some((continuous, lag)) = continuous.zip(lag.clone()) {
             let (settings, backups) = (settings.clone(), backups.clone());
-            let recorder = Recorder { settings, backups, interval: continuous.interval };
+            let recorder = Recorder { settings, backups, interval: continuous.interval, lag };
             alive.push(self.spawn_client("skep-backup-log", env, || recorder.run())?);
         }
         let scheduler = Scheduler {
@@ -182,7 +208,7 @@ impl RunningNode {
         })?;
         self.0.threads.lock().push((None, thread));
         *self.0.backups.lock() =
-            Some(RunningBackups { handle: backups, store, restorability, _alive: alive });
+            Some(RunningBackups { handle: backups, store, restorability, lag, _alive: alive });
         Ok(())
     }
 }
@@ -246,7 +272,7 @@ impl NodeState {
         self.registry.all().into_iter().filter_map(failure).collect()
     }
 
-    fn local_state(&self) -> LocalState {
+    pub(super) fn local_state(&self) -> LocalState {
         let members = self.registry.all();
         let checkpoints = members.iter().filter_map(|it| it.status.backup_checkpoint());
         let is_recovering = self.registry.is_recovering();
@@ -322,6 +348,8 @@ impl NodeState {
             partition_count: config.partition_count,
             message_partitions: config.message_partitions,
             replication_factor: config.replication_factor,
+            mismatches: self.settings.store_mismatches(&config.settings),
+            writer_tokens: config.settings.writer_tokens.clone(),
         })
     }
 }

@@ -3,6 +3,7 @@
 mod dead_letters;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -13,6 +14,7 @@ use skep_broker_api::{
 use skep_data_folder::DataFolder;
 use skep_env::{blocking, replace_file, watch};
 
+use crate::absent_exporters::AbsentExporters;
 use crate::node::{NodeState, RunningNode};
 use crate::rpc::{NodeRequest, call_all};
 
@@ -103,6 +105,22 @@ impl NodeState {
         self.exporting.borrow().standalone.clone()
     }
 
+    /// The source of the readers for the exporters that this broker lacks.
+    pub(super) fn absent_exporters(&self) -> AbsentExporters {
+        let (configs, here) = (self.known().subscribe(), self.exporting.subscribe());
+        let (desired, is_standalone) = (configs.clone(), self.cluster.is_none());
+        let is_disabled = move |name: &str| {
+            let is_among = |it: &BTreeMap<String, DesiredExporterState>| {
+                it.get(name).is_some_and(|it| it.disabled)
+            };
+            if is_standalone {
+                return is_among(&here.borrow().standalone.exporters);
+            }
+            desired.borrow().as_ref().is_some_and(|it| is_among(&it.exporters))
+        };
+        AbsentExporters::new(configs, Arc::new(is_disabled))
+    }
+
     /// The exporting state in effect on this broker; `None` until it knows its cluster's configuration.
     pub(super) fn exporting_here(&self) -> Option<ExportingState> {
         if self.exporting.borrow().is_paused || self.registry.is_recovering() {
@@ -140,7 +158,7 @@ impl NodeState {
     /// The status reports of this node's exporters.
     pub(super) fn exporters_here(&self) -> Vec<Value> {
         let Ok(parts) = self.parts() else { return Vec::new() };
-        let reports = parts.config.readers.iter().filter_map(|reader| reader.report());
+        let reports = parts.readers().into_iter().filter_map(|reader| reader.report());
         reports.filter_map(|text| serde_json::from_str(&text).ok()).collect()
     }
 
@@ -168,7 +186,7 @@ impl NodeState {
 
     /// Changes the desired state of one exporter.
     pub(super) async fn change_exporter(
-        self: &std::sync::Arc<Self>,
+        self: &Arc<Self>,
         name: &str,
         change: ExporterChange,
     ) -> ManageResult {

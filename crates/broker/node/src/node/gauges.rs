@@ -20,8 +20,11 @@ impl RunningNode {
         metrics::gauge!("skep_feature_level").set(self.0.features.effective().number());
         metrics::gauge!("skep_feature_level_supported")
             .set(skep_protocol::FeatureLevel::LATEST.number());
+        gauge!("skep_cluster_broken_links").set(metric_value(self.broken_links().len() as u64));
+        let mismatches = self.settings_warnings().len() + self.0.store_outages().len();
+        gauge!("skep_settings_problems").set(metric_value(mismatches as u64));
         if topology.node_id.is_some() {
-            gauge!("skep_cluster_broken_links").set(metric_value(self.broken_links().len() as u64));
+            self.publish_restore_point_lag();
             self.publish_replicas();
             self.publish_storage();
             self.publish_erasure();

@@ -24,6 +24,7 @@ mod resync;
 mod retention;
 mod scans;
 mod search;
+mod shared_settings;
 mod start;
 mod state_check;
 mod time;
@@ -41,6 +42,7 @@ use skep_broker_api::{
 use skep_cluster::{
     Cluster, Features, LeaderWaitTimeout, LocalIncarnation, ProtectionRecord, replicas_of,
 };
+use skep_documents::Documents;
 use skep_engine::Response;
 use skep_env::fault::FaultPoints;
 use skep_env::task::Dedicated;
@@ -109,6 +111,7 @@ struct NodeState {
     recovery: recovery::RecoveryState,
     erasure: erasure::Erasure,
     retention: retention::Retention,
+    settings: Arc<shared_settings::Findings>,
     /// Fault points, when it was started for chaos.
     faults: Option<Arc<FaultPoints>>,
     invariants: InvariantMonitor,
@@ -137,11 +140,13 @@ impl RunningNode {
         let backup_settings = config.backups.clone();
         let check_interval = config.state_check_interval;
         let erasing = (config.erase_within, config.erased_documents.clone());
+        let own = shared_settings::OwnSettings::of_broker(&config, store.clone());
         let broker = Self(Arc::new(start::start(config, env.clone(), invariants).await?));
+        shared_settings::start(&broker.0, own, &env)?;
         erasure::start(&broker.0, erasing);
         retention::start(&broker.0);
         control::start(&broker.0);
-        broker.start_backups(store, backup_settings, &env)?;
+        broker.start_backups(store.map(|it| it.store), backup_settings, &env)?;
         if let Some(cluster) = &broker.0.cluster {
             cluster.spawn(upgrade::run(Arc::downgrade(&broker.0)));
             if !check_interval.is_zero() {
@@ -168,8 +173,25 @@ impl RunningNode {
     /// # Errors
     /// Internal, with the remedy, when the settings are invalid.
     pub fn start_gateway(config: GatewayConfig, env: Environment) -> Starting {
+        Self::start_gateway_with(config, None, env)
+    }
+
+    /// Like [`RunningNode::start_gateway`], with the document store that it serves.
+    ///
+    /// # Errors
+    /// The same.
+    pub fn start_gateway_with(
+        config: GatewayConfig,
+        documents: Option<Documents>,
+        env: Environment,
+    ) -> Starting {
         Box::pin(async move {
-            let gateway = Self(Arc::new(start::start_gateway(config, env).await?));
+            let gateway = Self(Arc::new(start::start_gateway(config, env.clone()).await?));
+            shared_settings::start(
+                &gateway.0,
+                shared_settings::OwnSettings::of_gateway(documents),
+                &env,
+            )?;
             control::start(&gateway.0);
             Ok(gateway)
         })
@@ -367,6 +389,7 @@ impl RunningNode {
         self.0.recovery.stop();
         self.0.erasure.stop();
         self.0.retention.stop();
+        self.0.settings.stop();
         self.0.hand_over().await;
         self.0.hub.close();
         self.0.registry.stop();
@@ -433,6 +456,7 @@ impl Drop for NodeState {
         self.recovery.stop();
         self.erasure.stop();
         self.retention.stop();
+        self.settings.stop();
         self.hub.close();
         self.registry.stop();
         drop(self.backups.lock().take());

@@ -21,12 +21,13 @@ impl RunningNode {
         let stranded = self
             .0
             .stranded_documents(self.0.current_config().is_some_and(|it| it.brokers.len() > 1));
-        let Some(cluster) = &self.0.cluster else { return stranded.into_iter().collect() };
+        let stores: Vec<_> = stranded.into_iter().chain(self.0.store_outages()).collect();
+        let Some(cluster) = &self.0.cluster else { return stores };
         if let Some(reason) = self.0.inactive_because() {
             return vec![reason];
         }
         let mut outages = cluster.conflicts();
-        outages.extend(stranded);
+        outages.extend(stores);
         if self.0.progress().is_some_and(ProgressRecord::is_rolled_back) {
             outages.push(
 "this broker runs on an older copy of its data folder, and its replicas do not vote until they have \
@@ -87,6 +88,17 @@ impl NodeState {
         cluster.view.leader(partition).is_none() && raft.is_none_or(|raft| !raft.may_vote())
     }
 
+    /// Why a partition has no leader for this node, if that leader may be behind a broken link.
+    pub(super) fn cut_off_partition(&self) -> Option<String> {
+        let (cluster, broken) = (self.cluster.as_ref()?, self.broken_links());
+        let config = cluster.config()?;
+        let is_cut_off = |id: &PartitionId| {
+            cluster.view.leader(*id).is_none()
+                && config.members(*id).iter().any(|it| broken.contains(&it.node))
+        };
+        (1..=config.partition_count).find(is_cut_off).map(|it| self.explain(cluster, &config, it))
+    }
+
     fn explain(&self, cluster: &Cluster, config: &ClusterConfig, partition: PartitionId) -> String {
         let members = config.members(partition);
         let is_away = |id: &u32| self.layout.node_id != Some(*id) && !cluster.is_linked(*id);
@@ -100,7 +112,7 @@ impl NodeState {
         if away.iter().any(|it| broken.contains(it)) {
             return text
                 + &format!(
-                    " that this broker can reach. Repair the network between it and the brokers {broken:?}"
+                    " that this node can reach. Repair the network between it and the brokers {broken:?}"
                 );
         }
         if !away.is_empty() {

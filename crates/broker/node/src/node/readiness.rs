@@ -27,6 +27,7 @@ impl RunningNode {
             reasons.push(NotReady::node("the node is stopping"));
         }
         let (Some(cluster), Some(node)) = (&self.0.cluster, self.0.layout.node_id) else {
+            reasons.extend(self.0.cut_off_partition().map(NotReady::node));
             return reasons;
         };
         reasons.extend(self.0.inactive_because().map(NotReady::node));

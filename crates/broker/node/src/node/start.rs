@@ -100,6 +100,7 @@ fn idle(
         recovery: recovery::RecoveryState::new(env),
         erasure: crate::node::erasure::Erasure::default(),
         retention: crate::node::retention::Retention::default(),
+        settings: Arc::default(),
         faults: env.faults.clone(),
         invariants: InvariantMonitor::default(),
     }
@@ -218,9 +219,12 @@ async fn start_member(
     start_network(&cluster, listener, contacts).await?;
     // No replica runs yet, so all will know of a rollback that the introductions have revealed.
     progress.restarted();
-    let document = cluster.config();
     // Without an active incarnation, `reconcile` starts the replicas later.
     let is_active = data.incarnation.stored().is_active(node_id);
+    if is_active {
+        cluster.await_peers_config().await;
+    }
+    let document = cluster.config();
     let mine: Vec<_> = document
         .iter()
         .filter(|_| is_active)
@@ -297,6 +301,7 @@ fn known_config(
         // The folder may be that of a standalone broker.
         let exporting = exporting::stored(data)?;
         (first.exporting, first.exporters) = (exporting.state, exporting.exporters);
+        first.settings = recovery::stored_settings(data)?;
     }
     if let Some(stored) = incarnation.config.iter().chain(&stored).max_by_key(|it| it.version) {
         check_flags(stored, &incarnation.claim, config, settings)?;
@@ -370,6 +375,7 @@ fn start_replicas(
         random: env.random.clone(),
         faults: env.faults.clone(),
         cluster: inner.cluster.as_ref().map(Arc::downgrade),
+        absent_exporters: inner.absent_exporters(),
     })?;
     let mut threads = vec![(None, writer)];
     for (member, membership) in added {

@@ -17,6 +17,7 @@ use skep_engine::{Engine, Settings};
 use skep_env::fault::FaultPoints;
 use skep_env::task::{Dedicated, MakeBody};
 use skep_env::{Clock, Random, Tasks, task};
+use skep_feed::Readers;
 use skep_partition::limits::ROUND_BYTES_MAX;
 use skep_partition::{
     EngineFactory, Epoch, FeedParts, Feeds, Inbox, JobHub, KeyPolicy, MemoryShare, Partition,
@@ -28,7 +29,8 @@ use skep_raft::{ForcedMembership, NoPeers, Peers, RaftReplication, RaftSettings}
 use skep_storage::{ErasureProgress, ErasureStep, StateError, StreamHandle};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::config::{BrokerConfig, store_of};
+use crate::absent_exporters::AbsentExporters;
+use crate::config::BrokerConfig;
 use crate::remote_views::RemoteViews;
 use crate::replica::checkpoint_writer::{
     WriteJob, checkpoint_settings, wait_for_checkpoints, write_checkpoints,
@@ -87,6 +89,14 @@ pub(crate) struct ReplicasParts {
     pub(crate) faults: Option<Arc<FaultPoints>>,
     /// The links to other nodes; `None` on a standalone broker.
     pub(crate) cluster: Option<Weak<Cluster>>,
+    pub(crate) absent_exporters: AbsentExporters,
+}
+
+impl ReplicasParts {
+    /// The configured log readers, and one for each exporter of the cluster that this broker lacks.
+    pub(crate) fn readers(&self) -> Readers {
+        self.absent_exporters.added_to(&self.config.readers)
+    }
 }
 
 /// Starts the replicas of a node.
@@ -111,7 +121,7 @@ impl Replicas {
             DiskUsage::new(data.disk.clone(), data.folder.clone(), data.journal.clone(), clock);
         if let Some(view) = &parts.config.view {
             let has_exporters =
-                parts.config.readers.iter().any(|it| it.runs_on() == skep_feed::RunsOn::Leaders);
+                parts.readers().iter().any(|it| it.runs_on() == skep_feed::RunsOn::Leaders);
             space.share_with(view, has_exporters || parts.cluster.is_some());
             let features = data.features.clone();
             view.follow_feature_level(move || features.effective());
@@ -277,7 +287,7 @@ impl Replicas {
     fn part_settings(&self, member: &ReplicaHandle, state: &Store) -> Option<PartSettings> {
         let state = state.clone();
         Some(PartSettings {
-            store: store_of(&self.parts.config, &self.parts.data.disk)?,
+            store: self.parts.config.backups.store.clone()?,
             tasks: self.parts.tasks.clone(),
             clock: self.parts.clock.clone(),
             node_id: self.parts.config.node_id,
@@ -377,10 +387,9 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
     .await?;
     let replication = Arc::new(replication);
     let mut space = setup.space.watch(id, setup.store.tables.clone());
-    let copy = parts
-        .cluster
-        .as_ref()
-        .map(|_| Feeds::open_copy(&parts.config.readers, &setup.store, &replication));
+    let readers = parts.readers();
+    let copy =
+        parts.cluster.as_ref().map(|_| Feeds::open_copy(&readers, &setup.store, &replication));
     let copy = copy.transpose()?;
     let attached =
         Attached::new(&setup.member, parts.cluster.clone(), &replication, setup.store.clone());
@@ -388,7 +397,7 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
     let watch = task::spawn(async move { watched.watch_for_failure().await });
     let feeds = Feeds::start(FeedParts {
         partition: id,
-        readers: &parts.config.readers,
+        readers: &readers,
         store: &setup.store,
         raft: replication.clone(),
         copy,

@@ -110,6 +110,11 @@ impl RequestLimiter {
         self.0.lock().restriction = restriction;
     }
 
+    /// Whether new work is rejected because the disk is full, or cannot be written.
+    pub fn is_restricted(&self) -> bool {
+        self.0.lock().restriction.is_some()
+    }
+
     pub(crate) fn set_view_pressure(&self, pressure: ViewPressure) {
         self.0.lock().view_pressure = pressure;
     }

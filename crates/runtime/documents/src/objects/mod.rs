@@ -4,7 +4,9 @@ mod folder;
 mod memory;
 
 use std::io::{self, Read};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+
+use skep_env::Deadline;
 
 pub use folder::Folder;
 pub use memory::Memory;
@@ -67,6 +69,11 @@ pub trait Objects: Send + Sync + std::fmt::Debug {
 
     /// Makes pending and later calls fail where it can, so that they do not delay a shutdown.
     fn close(&self) {}
+
+    /// Its path and the deadline of its calls, if it is a folder. A folder may lose its content while it is in use.
+    fn mount(&self) -> Option<(&Path, &Deadline)> {
+        None
+    }
 }
 
 /// `None` in place of `NotFound`.

@@ -13,7 +13,7 @@ pub(crate) struct Store(tempfile::TempDir);
 impl Store {
     /// Stores a document as earlier releases do, and returns its path with the hash.
     pub(crate) fn put_without_tenant(&self, process_instance_key: Option<i64>) -> String {
-        let store = Documents::new(Folder(self.0.path().to_owned()));
+        let store = Documents::new(Folder::local(self.0.path().to_owned()));
         let mut spool = store.spool().unwrap();
         let (content, metadata) =
             (spool.finish(), Metadata { process_instance_key, ..Metadata::default() });
@@ -29,7 +29,7 @@ impl Store {
 pub(crate) fn serve(gateway: &Gateway) -> Store {
     let folder = tempfile::tempdir().unwrap();
     tokio::spawn(gateway.serve_documents(DocumentSettings {
-        store: Documents::new(Folder(folder.path().to_owned())),
+        store: Documents::new(Folder::local(folder.path().to_owned())),
         bytes_max: BYTES_MAX as u64,
         time_to_live: None,
         public_url: None,

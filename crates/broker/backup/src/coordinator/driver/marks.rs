@@ -95,7 +95,7 @@ impl Driver {
     }
 
     pub(crate) fn reset(&mut self) -> Result<(), BackupError> {
-        self.check_not_recovering()?;
+        self.check_may_delete()?;
         let newest = self.since_reset()?.pop();
         newest.map_or(Ok(()), |it| self.mark(it.backup_id, RESET).map(drop))
     }

@@ -32,6 +32,8 @@ impl Site {
     fn on(disk: impl Disk + 'static) -> Self {
         let (folder, manifest) = (tempfile::tempdir().unwrap(), test_manifest(1));
         let cluster = ClusterFacts {
+            mismatches: crate::owner::StoreMismatches::default(),
+            writer_tokens: Vec::new(),
             owner: manifest.owner(),
             follows_loss: false,
             level: FeatureLevel::V5,

@@ -2,6 +2,7 @@
 //!
 //! Raft does not notice them, because each leader keeps its quorum. But leaders send each other messages and deployments,
 //! and any broker routes requests. So a leader with a broken link hands over to a replica that reaches more brokers.
+//! A gateway that lacks the link to a leader is not ready, so that clients move to another.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Weak;
@@ -64,9 +65,9 @@ impl Links {
     }
 }
 
-/// Runs on a broker of a cluster for as long as the node does. It sends nothing while all brokers are reachable:
+/// Runs for as long as the node does; `own` is `None` on a gateway. It sends nothing while all brokers are reachable:
 /// the announcements of progress reveal a silent one.
-pub(super) async fn run(node: Weak<NodeState>, own: u32) {
+pub(super) async fn run(node: Weak<NodeState>, own: Option<u32>) {
     let mut since: BTreeMap<u32, Instant> = BTreeMap::new();
     loop {
         sleep(BROKEN_LINK_POLL).await;
@@ -78,7 +79,7 @@ pub(super) async fn run(node: Weak<NodeState>, own: u32) {
         let unreachable = || -> Vec<u32> {
             let (reachable, config) = (links.reachable(&cluster), cluster.config());
             let members = config.iter().flat_map(|it| it.brokers.keys().copied());
-            members.filter(|it| *it != own && !reachable.contains(it)).collect()
+            members.filter(|it| Some(*it) != own && !reachable.contains(it)).collect()
         };
         let peers = if unreachable().is_empty() {
             PeerLinks::new()
@@ -97,7 +98,7 @@ pub(super) async fn run(node: Weak<NodeState>, own: u32) {
             continue;
         }
         if before != broken {
-            tracing::warn!(brokers = ?broken, "these brokers run, but this one cannot reach them; check the network");
+            tracing::warn!(brokers = ?broken, "these brokers run, but this node cannot reach them; check the network");
         }
         node.hand_over_to_better_connected(links.reachable(&cluster).len(), &peers).await;
     }
@@ -119,11 +120,14 @@ impl NodeState {
             let raft = self.leading_raft(partition).ok()?;
             let status = raft.look();
             let better = peers.iter().filter(|(_, theirs)| theirs.len() > links);
-            let voters = better.filter(|(node, _)| status.voters.contains(&u64::from(**node)));
+            let healthy = self.healthy_brokers();
+            let voters = better.filter(|(node, _)| {
+                status.voters.contains(&u64::from(**node)) && healthy.contains(&u64::from(**node))
+            });
             let (&target, _) = voters.max_by_key(|(_, theirs)| theirs.len())?;
             Some(async move {
                 let moved = raft.transfer_leader(target.into()).await;
-tracing::info!(partition, target, error = ?moved.err(), "handed over to a broker with more links");
+                tracing::info!(partition, target, error = ?moved.err(), "handed over to a broker with more links");
             })
         });
         join_all(transfers).await;

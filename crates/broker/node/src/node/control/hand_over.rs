@@ -36,9 +36,9 @@ impl NodeState {
     }
 
     /// The target of a leadership transfer: the connected voter with the least lag, preferably one that may vote
-    /// already. A broker whose clock disagrees with the majority comes last, because it would fire timers at the wrong
-    /// time.
-    async fn transfer_target(&self, raft: &Arc<RaftReplication>) -> Option<u64> {
+    /// already. An unhealthy broker comes last, after one whose clock disagrees with the majority, which would fire timers
+    /// at the wrong time.
+    pub(super) async fn transfer_target(&self, raft: &Arc<RaftReplication>) -> Option<u64> {
         let cluster = self.cluster.as_ref()?;
         let status = raft.look();
         if !status.is_leader {
@@ -50,7 +50,10 @@ impl NodeState {
             lags.filter(|(node, _)| is_there(**node)).map(|(node, lag)| (*lag, *node)).collect();
         let outliers = self.control.clocks.filter.lock().outliers();
         let is_outlier = |node: u64| outliers.iter().any(|it| u64::from(*it) == node);
-        candidates.sort_unstable_by_key(|(lag, node)| (is_outlier(*node), *lag, *node));
+        let healthy = self.healthy_brokers();
+        candidates.sort_unstable_by_key(|(lag, node)| {
+            (!healthy.contains(node), is_outlier(*node), *lag, *node)
+        });
         let nodes: Vec<u64> = candidates.into_iter().map(|(_, node)| node).collect();
         let voting = raft.voting(&nodes).await;
         let ready = nodes.iter().find(|node| voting.contains(node));

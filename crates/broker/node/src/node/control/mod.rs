@@ -8,6 +8,7 @@ mod broken_links;
 mod clocks;
 mod deletion;
 mod export_backlog;
+mod full_disk;
 mod hand_over;
 mod host;
 mod local;
@@ -113,12 +114,13 @@ pub(super) fn start(inner: &Arc<NodeState>) {
     cluster.on_manage(Box::new(move |document| serve_node(&serve, &document)));
     cluster.set_metadata_status(Box::new(move || status.upgrade()?.metadata_state()));
     cluster.spawn(clocks::poll(weak.clone()));
+    cluster.spawn(broken_links::run(weak.clone(), inner.layout.node_id));
     if let Some(record) = cluster.parts.progress.clone() {
         cluster.spawn(progress::run(weak.clone(), record));
     }
     if let Some(node) = inner.layout.node_id {
         zones::start(inner, cluster);
-        cluster.spawn(broken_links::run(weak.clone(), node));
+        cluster.spawn(full_disk::run(weak.clone()));
         cluster.spawn(reconcile_loop(weak.clone()));
         cluster.spawn(orphans::run(weak, node));
     }
@@ -171,6 +173,10 @@ impl NodeState {
         if stored.awaits_plan(node) {
             self.take_over(cluster, node, &stored).await?;
         }
+        if !self.local.stored().is_active(node) {
+            return Ok(());
+        }
+        cluster.await_peers_config().await;
         let config = cluster.config().filter(|_| self.local.stored().is_active(node));
         let Some(config) = &config else { return Ok(()) };
         let metadata = self.reconcile_metadata_group(config, node).await;
@@ -292,6 +298,11 @@ impl NodeState {
             NodeRequest::Exporters => encode(&self.exporters_here()),
             NodeRequest::DeadLetters(request) => encode(&self.dead_letters_here(&request)),
             NodeRequest::Retention => encode(&self.retention_report()),
+            NodeRequest::ChangeSettings(change) => {
+                let changed = self.change_settings(&change).await;
+                encode(&changed.map_err(|refusal| RpcError::refused(refusal.reason))?)
+            }
+            NodeRequest::BackupStore => encode(&self.settings.backup_store_ids()),
             NodeRequest::Portrait => encode(&self.report()),
             NodeRequest::Status { partition } => encode(&self.group_status(partition)?),
             NodeRequest::Read { partition, question } => {

@@ -55,13 +55,13 @@ impl NodeState {
     }
 
     /// The configuration, if this node may change it.
-    fn config_to_change(&self) -> Result<Arc<ClusterConfig>, Refusal> {
+    pub(in crate::node) fn config_to_change(&self) -> Result<Arc<ClusterConfig>, Refusal> {
         let leads =
             self.cluster.is_none() || self.control.group().is_some_and(|it| it.is_leading());
         self.current_config().filter(|_| leads).ok_or_else(not_coordinator)
     }
 
-    async fn propose(&self, next: ClusterConfig) -> Result<(), Refusal> {
+    pub(in crate::node) async fn propose(&self, next: ClusterConfig) -> Result<(), Refusal> {
         if self.cluster.is_none() {
             return self.store_standalone(next);
         }
@@ -96,7 +96,15 @@ impl NodeState {
     pub(in crate::node) async fn recover(self: &Arc<Self>, call: RecoveryCall) -> ManageResult {
         self.check_recovery_level()?;
         let plan = match call {
-            RecoveryCall::ChangeMode { mode, dry_run } => self.change_mode(mode, dry_run).await?,
+            RecoveryCall::ChangeMode { mode, dry_run } => {
+                let version = || self.known().current().map(|it| it.version);
+                let before = version();
+                match self.change_mode(mode, dry_run).await {
+                    // A broker that has just started may have recorded a setting meanwhile.
+                    Err(_) if version() != before => self.change_mode(mode, dry_run).await?,
+                    result => result?,
+                }
+            }
             RecoveryCall::Restore { selection, dry_run } => {
                 self.restore(selection, dry_run).await?
             }

@@ -24,14 +24,13 @@ use serde::{Deserialize, Serialize};
 use skep_backup::RestoreTarget;
 use skep_broker_api::{
     BackupStore, BrokerError, CLUSTER_ID_DEFAULT, ClusterConfig, Environment, FinishedChange, Mode,
-    Recovery, RecoveryReport, Refusal, Restore, RestorePhase, read_json,
+    Recovery, RecoveryReport, Refusal, Restore, RestorePhase, SharedSettings, read_json,
 };
 use skep_cluster::{KnownConfig, assert_step};
 use skep_data_folder::{DataFolder, RECOVERY_FILE, begin_switch};
 use skep_env::{Disk, blocking, replace_file, task, watch};
 use tokio::task::AbortHandle;
 
-use crate::config::store_of;
 use crate::limits::RECOVERY_POLL;
 use crate::node::recovery::staging::Stager;
 use crate::node::{NodeState, RunningNode};
@@ -86,16 +85,30 @@ impl RecoveryState {
 struct StoredRecovery {
     recovery: Recovery,
     last: Option<FinishedChange>,
+    #[serde(default, skip_serializing_if = "SharedSettings::is_empty")]
+    settings: SharedSettings,
+}
+
+/// The settings that a standalone broker has recorded.
+pub(super) fn stored_settings(data: &DataFolder) -> Result<SharedSettings, BrokerError> {
+    StoredRecovery::read(data).map(|it| it.settings)
 }
 
 impl StoredRecovery {
     fn write(config: &ClusterConfig, disk: &dyn Disk, folder: &Path) -> io::Result<()> {
-        let stored = Self { recovery: config.recovery.clone(), last: config.last.clone() };
+        let ClusterConfig { recovery, last, settings, .. } = config.clone();
+        let stored = Self { recovery, last, settings };
         replace_file(disk, folder, RECOVERY_FILE, &serde_json::to_vec(&stored)?)
     }
 
-    fn read(disk: &dyn Disk, folder: &Path) -> io::Result<Self> {
-        Ok(read_json(disk, &folder.join(RECOVERY_FILE))?.unwrap_or_default())
+    fn read(data: &DataFolder) -> Result<Self, BrokerError> {
+        let path = data.folder.join(RECOVERY_FILE);
+        read_json(&*data.disk, &path).map(Option::unwrap_or_default).map_err(|error| {
+            BrokerError::internal(format!(
+                "cannot read {}: {error}; check the disk",
+                path.display()
+            ))
+        })
     }
 }
 
@@ -160,17 +173,17 @@ impl NodeState {
     /// Loads the mode. Call it before the first replica starts.
     pub(super) fn load_recovery(&self, data: &DataFolder) -> Result<(), BrokerError> {
         if self.cluster.is_none() {
-            let path = data.folder.join(RECOVERY_FILE);
-            let StoredRecovery { recovery, last } = StoredRecovery::read(&*data.disk, &data.folder)
-                .map_err(|error| {
-                    let path = path.display();
-                    BrokerError::internal(format!("cannot read {path}: {error}; check the disk"))
-                })?;
+            let StoredRecovery { recovery, last, settings } = StoredRecovery::read(data)?;
             let brokers = BTreeMap::from([(self.layout.node_id.unwrap_or(0), String::new())]);
             let first =
                 ClusterConfig::initial(CLUSTER_ID_DEFAULT, &brokers, self.layout.partitions, 1);
             let first = first.map_err(|refusal| BrokerError::internal(refusal.reason))?;
-            self.recovery.standalone.learn(Arc::new(ClusterConfig { recovery, last, ..first }));
+            self.recovery.standalone.learn(Arc::new(ClusterConfig {
+                recovery,
+                settings,
+                last,
+                ..first
+            }));
         }
         let Some(config) = self.current_config() else { return Ok(()) };
         self.apply_mode(&config);
@@ -260,7 +273,7 @@ impl NodeState {
         let forming = || Refusal::unavailable("the cluster has not formed yet; try again");
         let facts = self.facts().ok_or_else(forming)?;
         let parts = self.parts()?;
-        let store = store_of(&parts.config, &parts.data.disk);
+        let store = parts.config.backups.store.clone();
         let store = store.ok_or_else(|| steps::no_store(parts.config.node_id))?;
         let has_documents = parts.config.backups.documents.is_some();
         Ok((store, RestoreTarget { facts, is_standalone: self.cluster.is_none(), has_documents }))
@@ -269,7 +282,7 @@ impl NodeState {
     /// This broker's mode and progress; `None` until it knows its cluster.
     pub(super) fn recovery_report(&self) -> Option<RecoveryReport> {
         let config = self.known().current()?;
-        let has_store = |it: &Replicas| store_of(&it.parts.config, &it.parts.data.disk).is_some();
+        let has_store = |it: &Replicas| it.parts.config.backups.store.is_some();
         let can_restore = self.replicas.lock().as_ref().is_none_or(has_store);
         Some(RecoveryReport {
             config_version: config.version,

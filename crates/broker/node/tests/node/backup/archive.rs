@@ -68,6 +68,12 @@ fn files(folder: &Path) -> Vec<PathBuf> {
     all
 }
 
+/// Without the marker of the store and the token of its writer.
+fn data_files(store: &Path) -> Vec<PathBuf> {
+    let is_marker = |it: &PathBuf| it.parent() == Some(store) || it.ends_with("writer/token");
+    files(store).into_iter().filter(|it| !is_marker(it)).collect()
+}
+
 fn bytes(folder: &Path) -> u64 {
     files(folder).iter().filter_map(|it| it.metadata().ok()).map(|it| it.len()).sum()
 }
@@ -126,7 +132,7 @@ async fn an_incremental_backup_is_small_and_restores_with_its_history() {
 
     let offline = skep_backup::OfflineStore { store: &site.store, now_ms: 0 };
     [3, 1].into_iter().for_each(|id| offline.delete(id).unwrap());
-    assert_eq!(files(&site.path("backups")), [] as [PathBuf; 0]);
+    assert_eq!(data_files(&site.path("backups")), [] as [PathBuf; 0]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -149,7 +155,7 @@ async fn a_full_backup_shares_its_history_and_a_copy_of_its_directory_restores()
     }
     broker.backups().unwrap().delete(2).await.unwrap();
     broker.shutdown().await;
-    assert_eq!(files(&site.path("backups")), [] as [PathBuf; 0]);
+    assert_eq!(data_files(&site.path("backups")), [] as [PathBuf; 0]);
     let restored = copy.restored(2).await;
     assert_eq!(everything(&restored).await, expected);
     restored.shutdown().await;

@@ -62,6 +62,7 @@ impl Node {
         fn protection() -> skep_broker_api::Protection;
         fn outages() -> Vec<String>;
         fn broken_links() -> Vec<u32>;
+        fn settings_warnings() -> Vec<String>;
         fn retention_warning() -> Option<String>;
         fn restorability() -> Option<skep_broker_api::Restorability>;
         fn fatal_error() -> Option<String>;

@@ -2,8 +2,8 @@
 //!
 //! *Startup* is up once the data is recovered and every port is served. *Liveness* is up unless a replica of this node is dead,
 //! the only case in which a restart helps. *Readiness* of a broker means that the next one may be stopped and lose its
-//! disk; the node decides that (ADR 42). A standalone gateway is ready while any partition has a leader. With
-//! authentication, both also need current identity data. The overall status combines them and gives the reasons. It is
+//! disk; the node decides that (ADR 42). A standalone gateway is ready while any partition has a leader, unless
+//! a broken link cuts it off from one. With authentication, both also need current identity data. The overall status combines them and gives the reasons. It is
 //! also down while replicas diverge without a majority, and while data is missing that no operator has given up. Neither
 //! takes a node out of service. A node whose settings omit the cluster's access control is neither ready nor healthy.
 

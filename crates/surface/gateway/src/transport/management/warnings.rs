@@ -20,10 +20,12 @@ pub(super) fn add_components(management: &Management, components: &mut Component
     }
     if let broken @ [_, ..] = node.broken_links().as_slice() {
         let reason = format!(
-            "this broker cannot reach the brokers {broken:?}, although others can, and hands over its leaderships; \
-             check the network between them"
+            "this node cannot reach the brokers {broken:?}, although others can; check the network between them"
         );
         components.push(("links".to_owned(), warning(reason)));
+    }
+    if let reasons @ [_, ..] = node.settings_warnings().as_slice() {
+        components.push(("settings".to_owned(), warning(reasons.join(". "))));
     }
     components.extend(node.retention_warning().map(|it| ("retention".to_owned(), warning(it))));
     if let Some(Restorability { verified_ms, problem, rollback }) = node.restorability() {
