@@ -155,7 +155,7 @@ fn describe(record: &Record) -> String {
 
 impl Reader for Sink {
     fn name(&self) -> &str {
-        "export"
+        "exporter-sink"
     }
 
     fn runs_on(&self) -> RunsOn {

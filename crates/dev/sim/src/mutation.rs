@@ -94,6 +94,12 @@ pub const ALL: &[Mutation] = &[
         checker: Some(truth::RETENTION),
         ..USUAL
     },
+    // One start without an exporter compacts the log that it has not sent.
+    Mutation {
+        name: "no log is retained for an absent exporter",
+        checker: Some(truth::EXPORTS),
+        ..USUAL
+    },
     // A sink discards new records as duplicates of those that the restore lost.
     Mutation { name: "restore reuses record identities", checker: Some(truth::EXPORTS), ..USUAL },
     // A late completion of a lost job completes another one.

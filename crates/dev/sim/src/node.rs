@@ -6,6 +6,7 @@ use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Waker};
 
 use skep_broker_api::{Environment, GatewayConfig, NodeClock};
@@ -44,6 +45,8 @@ pub(crate) struct Node {
     pub(crate) disk: SimDisk,
     /// What it sees besides, together with other nodes.
     share: Option<SimDisk>,
+    is_unmounted: Arc<AtomicBool>,
+    pub(crate) lacks_exporter: Cell<bool>,
     pub(crate) stores: SimStores,
     pub(crate) view: ViewFolder,
     pub(crate) clock: Arc<SimClock>,
@@ -77,6 +80,8 @@ impl Node {
             world: world.clone(),
             disk: SimDisk::new(id, seeds.part("disk"), world.trace().clone()),
             share,
+            is_unmounted: Arc::default(),
+            lacks_exporter: Cell::new(false),
             stores: SimStores::default(),
             view: ViewFolder::default(),
             clock: Arc::new(SimClock::new(world.start())),
@@ -103,6 +108,17 @@ impl Node {
     pub(crate) fn pause(&self, paused: bool) {
         self.paused.set(paused);
         self.wake();
+    }
+
+    pub(crate) fn set_unmounted(&self, is_unmounted: bool) {
+        self.is_unmounted.store(is_unmounted, Ordering::Relaxed);
+    }
+
+    /// Changes its settings, and kills it so that the operator restarts it with them.
+    pub(crate) fn set_lacks_exporter(&self, lacks: bool) {
+        if self.lacks_exporter.replace(lacks) != lacks {
+            self.end(Some(Crash::Kill));
+        }
     }
 
     fn wake(&self) {
@@ -140,7 +156,11 @@ impl Node {
     fn mount(&self, life: &Arc<Life>) -> Arc<dyn Disk> {
         let own = self.disk.open(life.clone());
         match &self.share {
-            Some(share) => Arc::new(Mounted { own, share: share.share(life.clone()) }),
+            Some(share) => Arc::new(Mounted {
+                own,
+                share: share.share(life.clone()),
+                is_unmounted: self.is_unmounted.clone(),
+            }),
             None => own,
         }
     }

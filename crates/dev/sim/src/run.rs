@@ -266,6 +266,9 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     }
     let is_replicated = shape.replication_factor > 1 && keeps_members(scenario);
     tasks.spawn(truth::retention::watch(run.cluster.clone(), is_replicated, alarms.clone()));
+    if !scenario.faults.iter().any(|it| it.fault.is_mistake()) {
+        tasks.spawn(truth::guards::watch(run.cluster.clone(), alarms.clone()));
+    }
     let started = run.cluster.wait_until(START_MAX, |it| is_led(it, shape.partitions)).await;
     let mut end = End::default();
     if started {
@@ -422,6 +425,7 @@ impl<'a> Run<'a> {
         }
         if is_healed {
             violations.extend(truth::identity::check(cluster, recorder).await);
+            violations.extend(truth::guards::check(cluster).await);
         }
         if shape.export && is_healed {
             violations.extend(truth::exports::check(cluster, &self.sink, recorder).await);

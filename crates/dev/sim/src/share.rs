@@ -4,6 +4,7 @@
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use skep_env::{Disk, DiskFile, FolderLock, OpenMode};
 
@@ -17,11 +18,14 @@ pub(crate) const BACKUPS: &str = "/share/backups";
 pub(crate) struct Mounted {
     pub(crate) own: Arc<dyn Disk>,
     pub(crate) share: Arc<dyn Disk>,
+    /// The folder of the share is then one of the node's own disk.
+    pub(crate) is_unmounted: Arc<AtomicBool>,
 }
 
 impl Mounted {
     fn of(&self, path: &Path) -> &dyn Disk {
-        if path.starts_with(SHARE) { &*self.share } else { &*self.own }
+        let is_shared = path.starts_with(SHARE) && !self.is_unmounted.load(Ordering::Relaxed);
+        if is_shared { &*self.share } else { &*self.own }
     }
 }
 

@@ -93,6 +93,8 @@ impl Activity {
             | Fault::AddPartitions { .. }
             | Fault::AddCopies { .. }
             | Fault::RemoveCopies { .. }
+            | Fault::ForgetExporter { .. }
+            | Fault::UnmountShare { .. }
             | Fault::Backup
             | Fault::Rebalance => return None,
         })

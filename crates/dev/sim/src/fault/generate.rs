@@ -4,6 +4,7 @@
 
 use skep_random::Chance;
 
+use super::mistakes::add_mistakes;
 use super::operations::{add_backups, scaling};
 use super::{Fault, Planned};
 use crate::probe::Probe;
@@ -115,6 +116,7 @@ pub fn generate(seed: u64, shape: &Shape, duration_ms: u64) -> Vec<Planned> {
             maker.add_view_errors();
         }
         planned = maker.planned;
+        add_mistakes(seed, shape, duration_ms, &mut planned);
     }
     planned.sort_by_key(|planned| planned.at_ms);
     planned
@@ -286,7 +288,7 @@ mod tests {
                 }
             }
         }
-        assert_eq!(kinds.len(), 31, "{kinds:?}");
+        assert_eq!(kinds.len(), 33, "{kinds:?}");
         use Probe::{BackupCut, CheckpointStored, MembershipCommitted, SnapshotInstalled};
         let aimed = [CheckpointStored, MembershipCommitted, SnapshotInstalled, BackupCut];
         assert!(crashes.is_superset(&aimed.into()), "{crashes:?}");

@@ -6,6 +6,7 @@ use skep_broker_api::PartitionRole;
 use skep_env::DiskOperation;
 use tokio::time::Instant;
 
+use super::mistakes::{forget_exporter, unmount_share};
 use super::rollback::roll_back;
 use super::scaling::{manage, request_of};
 use super::{Backups, Fault, Outages, Planned};
@@ -131,6 +132,8 @@ pub(crate) async fn inflict(injector: &Injector, planned: Planned) {
                 }
             }
         }
+        Fault::ForgetExporter { node } => forget_exporter(cluster, node, lasting).await,
+        Fault::UnmountShare { node } => unmount_share(cluster, node, lasting).await,
         Fault::Backup => backups.take(cluster).await,
         Fault::ExportOutage => injector.sink.fail_until(end),
         fault @ (Fault::Rebalance

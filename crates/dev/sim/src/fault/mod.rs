@@ -4,6 +4,7 @@ mod backups;
 mod budget;
 mod generate;
 mod inflict;
+mod mistakes;
 mod operations;
 mod operator;
 mod rollback;
@@ -215,6 +216,16 @@ pub enum Fault {
     },
     /// The export sink rejects all writes.
     ExportOutage,
+    /// Brokers are restarted without the exporter, and with it at the end.
+    ForgetExporter {
+        /// The broker; all if there is none.
+        node: Option<u32>,
+    },
+    /// Brokers have an empty folder in the place of the backup share.
+    UnmountShare {
+        /// The broker; all if there is none.
+        node: Option<u32>,
+    },
     /// The operator takes a backup.
     Backup,
     /// Partitions whose leaders are not those that placement wants are handed over.
@@ -263,6 +274,8 @@ impl Fault {
             Self::RemoveBroker { .. } => "broker removal",
             Self::RemoveCopies { .. } => "fewer copies",
             Self::ExportOutage => "export outage",
+            Self::ForgetExporter { .. } => "forgotten exporter",
+            Self::UnmountShare { .. } => "unmounted share",
             Self::Backup => "backup",
             Self::CutLeaders { .. } => "cut between leaders",
         }
@@ -279,6 +292,12 @@ impl Fault {
                 | Self::AddCopies { .. }
                 | Self::RemoveCopies { .. }
         )
+    }
+
+    /// Whether it is an operator's mistake, which the brokers may report.
+    #[must_use]
+    pub fn is_mistake(&self) -> bool {
+        matches!(self, Self::ForgetExporter { .. } | Self::UnmountShare { .. })
     }
 
     /// The node whose data it damages.
@@ -315,6 +334,7 @@ impl Fault {
             | Self::ClockDrift { node, .. } => vec![*node],
             Self::CutOneWay { from, to, .. } | Self::SlowLink { from, to, .. } => vec![*from, *to],
             Self::Cut { one, other, .. } | Self::Reset { one, other } => vec![*one, *other],
+            Self::ForgetExporter { node } | Self::UnmountShare { node } => Vec::from_iter(*node),
             Self::Blackout
             | Self::BadNetwork { .. }
             | Self::RollingRestart

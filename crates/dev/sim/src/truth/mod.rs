@@ -3,6 +3,7 @@
 
 pub(crate) mod erasure;
 pub(crate) mod exports;
+pub(crate) mod guards;
 pub(crate) mod identity;
 pub(crate) mod keys;
 mod list;
@@ -25,6 +26,9 @@ pub(crate) const VIEWS: &str = "views are complete";
 
 /// The invariant of `exports`.
 pub(crate) const EXPORTS: &str = "exports are complete";
+
+/// The invariant of `guards`.
+pub(crate) const GUARDS: &str = "guards are quiet without a mistake";
 
 /// The invariant of `keys`.
 pub(crate) const KEYS: &str = "no key is issued twice across incarnations";
