@@ -362,6 +362,21 @@ tests:
               summary: "Deleted data is not erased in time on a of pay."
               runbook: docs/operating/runbook.md#skeperasureoverdue
 
+  - name: settings that differ for longer than a rolling restart
+    interval: 1m
+    input_series:
+      - {series: 'skep_settings_problems{job="pay", instance="a"}', values: 1x40}
+      - {series: 'skep_settings_problems{job="ok", instance="a"}', values: 1x20 0x20}
+    alert_rule_test:
+      - {eval_time: 25m, alertname: SkepSettingsDiffer, exp_alerts: []}
+      - eval_time: 35m
+        alertname: SkepSettingsDiffer
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pay, instance: a}
+            exp_annotations:
+              summary: "An exporter or store of a is not that of pay, or fails."
+              runbook: docs/operating/runbook.md#skepsettingsdiffer
+
   - name: exporters across a failover, with stale values of former leaders
     interval: 1m
     input_series:

@@ -223,6 +223,16 @@ groups:
           summary: "The view of partition {{ $labels.partition }} on {{ $labels.instance }} of {{ $labels.job }} is {{ $value | humanizeDuration }} behind."
           runbook: docs/operating/runbook.md#skepviewlag
 
+      # A rolling restart that changes a setting is shorter.
+      - alert: SkepSettingsDiffer
+        expr: skep_settings_problems > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "An exporter or store of {{ $labels.instance }} is not that of {{ $labels.job }}, or fails."
+          runbook: docs/operating/runbook.md#skepsettingsdiffer
+
       - alert: SkepErasureOverdue
         expr: skep_erasure_overdue > 0
         for: 5m
