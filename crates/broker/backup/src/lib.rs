@@ -42,9 +42,8 @@ mod restore;
 mod settings;
 mod status;
 mod stopped;
-mod writer;
 
-pub use archive::{PointQuery, Shipper, find_restore_point};
+pub use archive::{Ownership, PointQuery, Shipper, find_restore_point};
 pub use coordinator::{
     Backups, Driver, DriverRequest, DriverSettings, LocalState, PartFailures, ReadLocal, Recorder,
     RestorePointLag, Scheduler, Submit, Verifier, record_starts,
@@ -62,4 +61,3 @@ pub use restore::{
 };
 pub use settings::{BackupSettings, LocalDocuments};
 pub use stopped::{StoppedSettings, back_up_stopped};
-pub use writer::Ownership;

@@ -6,8 +6,7 @@ use std::sync::{Arc, OnceLock};
 use parking_lot::{Mutex, MutexGuard};
 use skep_broker_api::{BackupStatus, Lineage, Protection};
 use skep_protocol::FeatureLevel;
-
-use crate::writer::Looks;
+use tokio::time::Instant;
 
 /// A cluster id and a lineage.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,13 +64,22 @@ pub struct StoreMismatches {
     pub documents: Option<String>,
 }
 
+/// What one process knows about the writer of its lineage.
+#[derive(Default)]
+pub(crate) struct WriterState {
+    /// The store was found to have no later checkpoint than the log.
+    pub(crate) is_compared: bool,
+    /// The fencing token of a bucket, and when it was read.
+    pub(crate) cached: Option<(u64, Instant)>,
+}
+
 type Read = Box<dyn Fn() -> Option<ClusterFacts> + Send + Sync>;
 
 /// A late-bound source of [`ClusterFacts`], for components that start before the node does. The node connects it.
 #[derive(Clone, Default)]
 pub struct ClusterSource {
     read: Arc<OnceLock<Read>>,
-    looks: Arc<Mutex<Looks>>,
+    writer: Arc<Mutex<WriterState>>,
 }
 
 impl ClusterSource {
@@ -80,8 +88,8 @@ impl ClusterSource {
         self.read.get_or_init(|| read);
     }
 
-    pub(crate) fn looks(&self) -> MutexGuard<'_, Looks> {
-        self.looks.lock()
+    pub(crate) fn writer(&self) -> MutexGuard<'_, WriterState> {
+        self.writer.lock()
     }
 
     /// `None` until the cluster has formed.

@@ -46,8 +46,8 @@ impl AbsentExporters {
             if configured.iter().chain(&*absent).all(|it| it.name() != reader) {
                 let (name, is_disabled) = (name.clone(), self.is_disabled.clone());
                 absent.push(Arc::new(AbsentExporter {
-                    name,
-                    reader,
+                    exporter: name,
+                    name: reader,
                     is_disabled,
                     reports: Arc::default(),
                 }));
@@ -59,9 +59,9 @@ impl AbsentExporters {
 
 #[derive(Clone)]
 struct AbsentExporter {
-    name: String,
+    exporter: String,
     /// Its name as a log reader.
-    reader: String,
+    name: String,
     is_disabled: IsDisabled,
     /// The status of each partition that this broker leads.
     reports: Arc<Mutex<BTreeMap<PartitionId, Value>>>,
@@ -70,7 +70,7 @@ struct AbsentExporter {
 impl AbsentExporter {
     async fn run(self, mut feed: Box<dyn Feed>) {
         loop {
-            let is_disabled = (self.is_disabled)(&self.name);
+            let is_disabled = (self.is_disabled)(&self.exporter);
             let end = feed.committed();
             if is_disabled {
                 feed.acknowledge(end);
@@ -113,7 +113,7 @@ fn report(feed: &dyn Feed, is_disabled: bool) -> Value {
 
 impl Reader for AbsentExporter {
     fn name(&self) -> &str {
-        &self.reader
+        &self.name
     }
 
     fn runs_on(&self) -> RunsOn {
@@ -122,7 +122,7 @@ impl Reader for AbsentExporter {
 
     fn report(&self) -> Option<String> {
         let partitions: Value = self.reports.lock().values().cloned().collect();
-        Some(json!({ "exporterId": self.name, "partitions": partitions }).to_string())
+        Some(json!({ "exporterId": self.exporter, "partitions": partitions }).to_string())
     }
 
     fn read(&self, feed: Box<dyn Feed>) -> Reading {
@@ -132,6 +132,6 @@ impl Reader for AbsentExporter {
 
 impl fmt::Debug for AbsentExporter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("AbsentExporter").field(&self.name).finish()
+        f.debug_tuple("AbsentExporter").field(&self.exporter).finish()
     }
 }

@@ -44,7 +44,7 @@ struct Share {
 #[derive(Debug)]
 struct State {
     timeout: Duration,
-    idle: Vec<mpsc::Sender<Job>>,
+    idle: Vec<mpsc::SyncSender<Job>>,
     /// The calls that were given up. Each is dead once it has returned.
     overdue: Vec<Weak<()>>,
 }
@@ -107,7 +107,7 @@ impl Deadline {
     ) -> io::Result<T> {
         let Some(share) = &self.0 else { return call() };
         assert_may_block("a share");
-        let (token, (sender, receiver)) = (Arc::new(()), mpsc::channel());
+        let (token, (sender, receiver)) = (Arc::new(()), mpsc::sync_channel(1));
         let running = Arc::downgrade(&token);
         let job = Box::new(move || {
             drop(sender.send(call()));
@@ -153,8 +153,8 @@ impl Share {
 }
 
 /// A thread that runs jobs until its sender is dropped.
-fn spawn_worker() -> io::Result<mpsc::Sender<Job>> {
-    let (sender, jobs) = mpsc::channel::<Job>();
+fn spawn_worker() -> io::Result<mpsc::SyncSender<Job>> {
+    let (sender, jobs) = mpsc::sync_channel::<Job>(1);
     let run = move || jobs.into_iter().for_each(|job| job());
     std::thread::Builder::new().name("skep-share".to_owned()).spawn(run)?;
     Ok(sender)
@@ -259,7 +259,7 @@ mod tests {
     fn calls_fail_from_the_deadline_until_the_hanging_one_returns() {
         let deadline = Deadline::after(Duration::MAX, Path::new("/share"));
         let mut file = deadline.open(|| Ok(io::Cursor::new(b"content"))).unwrap();
-        let (release, released) = mpsc::channel::<()>();
+        let (release, released) = mpsc::sync_channel::<()>(1);
         deadline.close();
         let error = deadline.run(move || Ok(released.recv())).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::TimedOut);
@@ -297,7 +297,7 @@ mod tests {
             }
         }
         let (deadline, (release, released)) =
-            (Deadline::of_share(Path::new("/share")), mpsc::channel());
+            (Deadline::of_share(Path::new("/share")), mpsc::sync_channel(1));
         drop(deadline.open(|| Ok(Hanging(released))).unwrap());
         deadline.run(|| Ok(())).unwrap();
         release.send(()).unwrap();

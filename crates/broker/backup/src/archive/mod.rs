@@ -6,7 +6,7 @@
 //! # Layout of `archive/<lineage>-<hash of the cluster id>/`
 //! - `partition-P/<segment>.log`: see [`Segment`].
 //! - `points/<time>-<base>-<marker>-<start of the incarnation>.json`: the manifest of a restore point.
-//! - `writer/token`: see the module `writer`.
+//! - `writer/token`: the fencing token of the cluster that writes this lineage.
 //! - `documents/<base>-<marker>.json`, `.archive`: the documents that changed.
 
 mod documents;
@@ -14,6 +14,7 @@ mod points;
 mod prune;
 mod segment;
 mod shipper;
+mod writer;
 
 use std::io;
 use std::io::Read;
@@ -29,6 +30,7 @@ pub use points::{PointQuery, find_restore_point};
 pub(crate) use prune::prune;
 pub(crate) use segment::{PartLog, chain};
 pub use shipper::Shipper;
+pub use writer::Ownership;
 
 /// The archive of one cluster.
 pub(crate) struct Archive<'a> {
@@ -45,7 +47,7 @@ impl<'a> Archive<'a> {
         Ok(Self { files, root: format!("{}-{cluster:08x}", owner.lineage.id) })
     }
 
-    pub(crate) fn key(&self, folder: &str, name: &str) -> String {
+    fn key(&self, folder: &str, name: &str) -> String {
         format!("{}/{folder}/{name}", self.root)
     }
 
@@ -63,7 +65,7 @@ impl<'a> Archive<'a> {
         file.finish()
     }
 
-    pub(crate) fn open(&self, folder: &str, name: &str) -> io::Result<Box<dyn Read + Send>> {
+    fn open(&self, folder: &str, name: &str) -> io::Result<Box<dyn Read + Send>> {
         let key = self.key(folder, name);
         self.files.open_file(&key).map_err(|error| match error.kind() {
             io::ErrorKind::NotFound => broken(format!("the file archive/{key} is missing")),

@@ -14,13 +14,12 @@ use skep_protocol::codec::Unread;
 use skep_protocol::{CheckpointIntent, EntryId, Payload, ValueType};
 use tokio::time::Instant;
 
-use crate::archive::Archive;
 use crate::archive::segment::Segment;
+use crate::archive::{Archive, Ownership};
 use crate::format::log_file;
 use crate::format::part_folder;
 use crate::limits;
 use crate::owner::{ClusterFacts, ClusterSource};
-use crate::writer::Ownership;
 
 /// The log reader that uploads the log to the archive.
 #[derive(Clone)]

@@ -18,7 +18,7 @@ use skep_protocol::{Command, FeatureLevel, PartitionId};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::MissedTickBehavior;
 
-use crate::archive::{prune, ranges};
+use crate::archive::{Ownership, prune, ranges};
 use crate::coordinator::catalog::{Catalog, Summary};
 use crate::coordinator::documents::Archive;
 use crate::coordinator::failures::{Failure, Failures, supersedes};
@@ -31,7 +31,6 @@ use crate::offline;
 use crate::owner::{ClusterFacts, ClusterSource};
 use crate::status;
 use crate::status::{Requester, located, unfinished};
-use crate::writer::Ownership;
 
 /// Sends a command to the leader of a partition.
 pub type Submit = Box<

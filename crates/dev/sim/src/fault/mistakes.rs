@@ -17,11 +17,14 @@ const MISTAKE_PERCENT: usize = 35;
 /// How often a mistake looks whether the cluster has recorded what it is about.
 const POLL: Duration = Duration::from_millis(50);
 
+/// Makes the fault for one broker, or for all.
+type Mistake = fn(Option<u32>) -> Fault;
+
 /// Adds mistakes to the faults of a run. Half of them are made on every broker, as with a shared configuration file.
 pub(super) fn add_mistakes(seed: u64, shape: &Shape, duration_ms: u64, faults: &mut Vec<Planned>) {
     let mut chance = Seeds::new(seed).part("mistakes").chance();
     let has_backups = faults.iter().any(|it| it.fault == Fault::Backup);
-    let kinds: [(bool, fn(Option<u32>) -> Fault); 2] = [
+    let kinds: [(bool, Mistake); 2] = [
         (shape.export, |node| Fault::ForgetExporter { node }),
         (has_backups, |node| Fault::UnmountShare { node }),
     ];

@@ -2,6 +2,7 @@
 
 mod cluster;
 mod crash;
+mod degraded;
 mod empty_broker;
 mod first_start;
 mod idle;

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 use crate::archive::{Archive, is_broken};
 use crate::format::read_manifest;
 use crate::limits;
-use crate::owner::{ClusterSource, Owner};
+use crate::owner::{ClusterSource, Owner, WriterState};
 
 const FOLDER: &str = "writer";
 const NAME: &str = "token";
@@ -34,15 +34,6 @@ pub enum Ownership {
     Unsupported,
 }
 
-/// What one process has found out.
-#[derive(Default)]
-pub(crate) struct Looks {
-    /// The store was found to have no later checkpoint than the log.
-    is_compared: bool,
-    /// The token of a bucket, and when it was read.
-    cached: Option<(u64, Instant)>,
-}
-
 impl ClusterSource {
     /// Who writes this cluster's lineage in a store. `checkpoint` reads the last one of the log, on the leader of partition 1.
     ///
@@ -58,10 +49,10 @@ impl ClusterSource {
         let Some(owner) = facts.map(|it| it.owner) else { return Ok(Ownership::Unsupported) };
         let archive = Archive::of(store, &owner)?;
         let cached =
-            self.looks().cached.filter(|(_, at)| at.elapsed() < limits::WRITER_TOKEN_CACHED);
+            self.writer().cached.filter(|(_, at)| at.elapsed() < limits::WRITER_TOKEN_CACHED);
         let Some(token) = cached.map_or_else(|| read_token(&archive), |it| Ok(Some(it.0)))? else {
             // The operator has chosen this copy.
-            *self.looks() = Looks { is_compared: true, cached: None };
+            *self.writer() = WriterState { is_compared: true, cached: None };
             return Ok(Ownership::Unclaimed);
         };
         let reason = || {
@@ -74,18 +65,18 @@ impl ClusterSource {
         };
         // The configuration is read after the store, because it gets a token first.
         if !self.facts().is_some_and(|it| it.writer_tokens.contains(&token)) {
-            self.looks().cached = None;
+            self.writer().cached = None;
             return Ok(Ownership::Foreign(reason()));
         }
         if cached.is_none() && store.url().is_some() {
-            self.looks().cached = Some((token, Instant::now()));
+            self.writer().cached = Some((token, Instant::now()));
         }
-        if !self.looks().is_compared && checkpoint().is_some() {
+        if !self.writer().is_compared && checkpoint().is_some() {
             let stored = last_checkpoints(store, &archive, &owner)?;
             // The log is read after the store, so a leader cannot be behind by a race.
             match checkpoint().map(|last| stored.iter().any(|it| is_after(*it, last))) {
                 Some(true) => return Ok(Ownership::Overtaken(reason())),
-                Some(false) => self.looks().is_compared = true,
+                Some(false) => self.writer().is_compared = true,
                 None => {}
             }
         }
@@ -100,7 +91,7 @@ impl ClusterSource {
         let owner = self.facts().ok_or(io::ErrorKind::Interrupted)?.owner;
         let written =
             Archive::of(store, &owner)?.put(FOLDER, NAME, format!("{token}\n").as_bytes());
-        self.looks().cached = None;
+        self.writer().cached = None;
         written
     }
 }
