@@ -161,7 +161,7 @@ pub(crate) const STORE_ADOPTION_WAIT: std::time::Duration = std::time::Duration:
 
 /// How long the fencing token of a bucket is not read again: 2 880 requests a day for each broker. For so long, a cluster may
 /// go on writing after a copy has taken its place.
-pub(crate) const WRITER_TOKEN_CACHED: std::time::Duration = std::time::Duration::from_secs(30);
+pub const WRITER_TOKEN_CACHED: std::time::Duration = std::time::Duration::from_secs(30);
 
 /// The newest backups among which a new leader looks for one of its own: enough for some clusters that share a store.
 pub(crate) const WRITER_BACKUPS_COMPARED: usize = 32;

@@ -158,7 +158,7 @@ pub(crate) const SETTINGS_POLL: std::time::Duration = std::time::Duration::from_
 /// Longest wait for the ids of a broker's backup store, and for the commit of a setting. A slower broker counts as down.
 pub(crate) const SETTINGS_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
 
-/// Pause before a store that has failed is called again: a bucket bills every request.
+/// Pause before a store that has failed is called again, and between two listings: a bucket bills every request.
 pub(crate) const STORE_RETRY_PAUSE: std::time::Duration = std::time::Duration::from_secs(5);
 
 /// How often the reader for an absent exporter reports its lag, and looks whether it was disabled.
@@ -167,3 +167,10 @@ pub(crate) const ABSENT_EXPORTER_POLL: std::time::Duration = std::time::Duration
 /// How long a broker has to find an unknown token in the backup store before it reports that: longer than a configuration
 /// takes to reach it, and than the pause after a failure.
 pub(crate) const RIVAL_WRITER_DELAY: std::time::Duration = std::time::Duration::from_secs(10);
+
+/// Shortest time between two releases of an empty document store: short-lived documents change the configuration twice in it.
+pub(crate) const DOCUMENT_STORE_RELEASE_PAUSE: std::time::Duration =
+    std::time::Duration::from_secs(60);
+
+/// How long a process has to have written a backup folder before it takes that back from a copy: several polls.
+pub(crate) const WRITER_ESTABLISHED: std::time::Duration = std::time::Duration::from_secs(5);

@@ -1,6 +1,6 @@
 //! The identity of a store (ADR 79).
 //!
-//! A store with documents gets an empty marker `overflow/identity/ID`, and the cluster records that id. From then on a store without
+//! A store with documents gets an empty marker `overflow/identity/ID`, and the cluster records that id. Until it is empty again, a store without
 //! the marker is an error: an empty mount point would otherwise look like a store whose documents were all deleted.
 
 use std::fmt;
@@ -33,12 +33,19 @@ pub(crate) struct Identified {
     verified: Mutex<Option<String>>,
     /// It was not looked at since the start, or since its last write.
     may_have_documents: AtomicBool,
+    /// The same since its last deletion.
+    may_be_empty: AtomicBool,
 }
 
 impl Identified {
     pub(crate) fn new(objects: impl Objects + 'static) -> Self {
-        let (objects, may_have_documents) = (Box::new(objects), true.into());
-        Self { objects, expected: OnceLock::new(), verified: Mutex::default(), may_have_documents }
+        Self {
+            objects: Box::new(objects),
+            expected: OnceLock::new(),
+            verified: Mutex::default(),
+            may_have_documents: true.into(),
+            may_be_empty: true.into(),
+        }
     }
 
     /// Why it is not the store with this id, with the remedy.
@@ -83,7 +90,9 @@ impl Objects for Identified {
     }
 
     fn delete(&self, key: &str) -> io::Result<()> {
-        self.checked(|| self.objects.delete(key))
+        let deleted = self.checked(|| self.objects.delete(key));
+        self.may_be_empty.store(true, Ordering::Release);
+        deleted
     }
 
     fn list(&self, folder: &str, before: Option<&str>, visit: &mut Visitor<'_>) -> io::Result<()> {
@@ -144,6 +153,17 @@ impl Documents {
         let id = self.is_empty().and_then(|it| (!it).then(|| self.own_id()).transpose());
         flag.fetch_or(!matches!(id, Ok(None)), Ordering::AcqRel);
         id
+    }
+
+    /// Whether it has no document. After `false`, it calls the store again only once this node has deleted from it.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub fn has_become_empty(&self) -> io::Result<bool> {
+        let flag = &self.objects.may_be_empty;
+        let is_empty = if flag.swap(false, Ordering::AcqRel) { self.is_empty() } else { Ok(false) };
+        flag.fetch_or(!matches!(is_empty, Ok(false)), Ordering::AcqRel);
+        is_empty
     }
 
     fn own_id(&self) -> io::Result<String> {

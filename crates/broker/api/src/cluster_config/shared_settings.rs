@@ -1,6 +1,6 @@
 //! The settings that decide about deleting or shipping data, as the cluster has recorded them (ADR 79).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -12,12 +12,13 @@ use crate::limits::{BACKUP_FOLDERS_MAX, WRITER_TOKENS_MAX};
 pub struct SharedSettings {
     /// The exporters for which the log is retained: all that a broker has had, and that are not disabled.
     pub exporters: BTreeSet<String>,
-    /// The id of the document store, once it has had a document.
+    /// The id of the document store, while it has documents.
     pub document_store: Option<String>,
     /// The id of the backup store: the URL of a bucket, or the marker of a folder.
     pub backup_store: Option<String>,
-    /// The paths at which that folder has had a completed backup. Another folder there is an empty mount point.
-    pub backup_folders: BTreeSet<String>,
+    /// The paths at which this or an earlier store has had a completed backup, with its id. Another folder there is an
+    /// empty mount point.
+    pub backup_folders: BTreeMap<String, String>,
     /// The fencing tokens that this copy of the cluster may have written to the backup store, the newest last.
     pub writer_tokens: Vec<u64>,
 }
@@ -30,6 +31,8 @@ pub enum SettingsChange {
     Exporters(BTreeSet<String>),
     /// Records the document store, unless there is one.
     DocumentStore(String),
+    /// Forgets the document store with this id, which is empty.
+    EmptyDocumentStore(String),
     /// Replaces the backup store, if it is still `from`.
     BackupStore {
         /// The id of the recorded store.
@@ -78,17 +81,24 @@ impl super::ClusterConfig {
             SettingsChange::DocumentStore(id) => {
                 settings.document_store.get_or_insert_with(|| id.clone());
             }
+            SettingsChange::EmptyDocumentStore(id) => {
+                settings.document_store.take_if(|it| it == id);
+            }
             SettingsChange::BackupStore { from, to }
                 if settings.backup_store == *from && from != to =>
             {
                 settings.backup_store.clone_from(to);
-                settings.backup_folders.clear();
             }
             SettingsChange::BackupFolder { store, path }
-                if settings.backup_store.as_ref() == Some(store)
-                    && settings.backup_folders.len() < BACKUP_FOLDERS_MAX =>
+                if settings.backup_store.as_ref() == Some(store) =>
             {
-                settings.backup_folders.insert(path.clone());
+                let folders = &mut settings.backup_folders;
+                if folders.len() >= BACKUP_FOLDERS_MAX {
+                    folders.retain(|_, it| it == store);
+                }
+                if folders.len() < BACKUP_FOLDERS_MAX {
+                    folders.insert(path.clone(), store.clone());
+                }
             }
             SettingsChange::WriterToken { stored, next } => {
                 let tokens = &mut settings.writer_tokens;
@@ -164,7 +174,7 @@ mod tests {
             assert_eq!(config.with_settings(&late), None);
         }
         let config = config.with_settings(&replace("a", "b")).unwrap();
-        assert!(config.settings.backup_folders.is_empty());
+        assert_eq!(config.settings.backup_folders["/share"], "a");
         assert_eq!(config.with_settings(&folder), None);
     }
 }

@@ -251,8 +251,12 @@ async fn an_empty_mount_point_is_not_the_document_store() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_document_store_moves_with_its_files_or_while_it_has_had_none() {
+async fn a_document_store_moves_with_its_files_or_while_it_is_empty() {
     let mut cluster = Cluster::start(1, Flags { documents: Some("unused"), ..BACKUPS }).await;
+    cluster.upload("a").unwrap();
+    cluster.until_recorded(|it| it.document_store.is_some()).await;
+    tokio::task::block_in_place(|| cluster.documents.as_ref().unwrap().delete("a", 0)).unwrap();
+    cluster.until_recorded(|it| it.document_store.is_none()).await;
     cluster.restart_all(DOCUMENTS).await;
     cluster.upload("a").unwrap();
     cluster.until_recorded(|it| it.document_store.is_some()).await;
@@ -281,6 +285,9 @@ async fn an_empty_mount_point_is_not_the_backup_store() {
         cluster.until_recorded(|it| !it.backup_folders.is_empty()).await;
         cluster.stop().await;
         let away = unmount(&cluster.path("share"));
+        // A start without the flag does not make the cluster forget the folder.
+        cluster.restart_all(Flags::default()).await;
+        cluster.until_recorded(|it| it.backup_store.is_none()).await;
         cluster.restart_all(BACKUPS).await;
         assert_refuses(&cluster.brokers[&0], "Mount the share").await;
         cluster.brokers[&0].backups().unwrap().list().await.unwrap_err();
@@ -364,6 +371,23 @@ async fn a_copy_does_not_write_the_backups_of_its_original() {
         back_up(&copy, 4).await;
         copy.shutdown().await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_running_original_takes_the_store_back_from_a_copy_that_knew_its_token() {
+    let mut cluster = Cluster::start(1, BACKUPS).await;
+    cluster.until_recorded(|it| !it.writer_tokens.is_empty()).await;
+    cluster.back_up(1).await;
+    cluster.until_recorded(|it| !it.backup_folders.is_empty()).await;
+    copy_folder(&cluster.path("0"), &cluster.path("copy"));
+    // The age of the original's claim is the subject of the test.
+    tokio::time::sleep(std::time::Duration::from_secs(10)).await;
+    let (copy, _) = cluster.node(0, "copy", BACKUPS).await;
+    assert_refuses(&copy, "another copy of this cluster").await;
+    cluster.back_up(2).await;
+    assert_eq!(problems(&cluster.brokers[&0]), "");
+    copy.shutdown().await;
+    cluster.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

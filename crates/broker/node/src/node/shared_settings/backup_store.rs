@@ -25,14 +25,8 @@ impl OwnBackupStore {
     /// Makes writes fail while a folder in which the cluster has had a backup lacks its marker.
     pub(super) fn guard(&self, configs: watch::Receiver<Option<Arc<ClusterConfig>>>) {
         let Some((folder, path)) = self.folder.as_ref().zip(self.store.location()) else { return };
-        folder.expect(move || {
-            let config = configs.borrow().clone()?;
-            config
-                .settings
-                .backup_store
-                .clone()
-                .filter(|_| config.settings.backup_folders.contains(&path))
-        });
+        folder
+            .expect(move || configs.borrow().as_ref()?.settings.backup_folders.get(&path).cloned());
     }
 
     fn name(&self) -> String {
@@ -65,16 +59,22 @@ impl Watcher {
     pub(super) async fn compare_backups(&self, config: &ClusterConfig) -> io::Result<()> {
         let node = self.node.upgrade().and_then(|it| it.layout.node_id);
         let Some(node) = node.filter(|_| self.may_record()) else { return Ok(()) };
-        if self
-            .own
-            .backups
-            .as_ref()
-            .is_some_and(|it| it.folder.is_none() && it.store.url().is_none())
-        {
-            // A store of a test has no identity.
-            return Ok(());
+        let recorded = config.settings.backup_store.clone();
+        if let Some(own) = &self.own.backups {
+            let expected = config.settings.backup_folders.get(&own.name());
+            match (&own.folder, expected) {
+                // A store of a test has no identity.
+                (None, _) if own.store.url().is_none() => return Ok(()),
+                (Some(folder), Some(id)) if !folder.has(id)? => {
+                    let mismatch = Mismatch { id: recorded, reason: folder.loss_of(id) };
+                    self.findings.set_backup_store(None, Some(mismatch));
+                    return Ok(());
+                }
+                _ => {}
+            }
         }
-        let Some(id) = config.settings.backup_store.clone() else {
+        let Some(id) = recorded else {
+            self.findings.set_backup_store(None, None);
             let Some(own) = &self.own.backups else { return Ok(()) };
             let to = own.ids(self.random.next_u64())?.pop();
             self.record(config, SettingsChange::BackupStore { from: None, to }).await;
@@ -86,7 +86,7 @@ impl Watcher {
             }
             Some(own) => {
                 let path = own.name();
-                let is_known = config.settings.backup_folders.contains(&path);
+                let is_known = config.settings.backup_folders.contains_key(&path);
                 if own.has(&id)? {
                     self.findings.set_backup_store(Some(vec![id.clone()]), None);
                     if own.folder.is_some() && !is_known && own.has_backup()? {
@@ -94,13 +94,7 @@ impl Watcher {
                     }
                     return self.compare_writer(own).await;
                 }
-                if let Some(folder) = own.folder.as_ref().filter(|_| is_known) {
-                    let reason = folder.loss_of(&id);
-                    self.findings.set_backup_store(None, Some(Mismatch { id, reason }));
-                    return Ok(());
-                }
-                let cluster =
-                    if id.contains("://") { &id } else { "a folder that it does not share" };
+                let cluster = if id.contains("://") { &id } else { "another folder" };
                 let reason =
                     format!("this broker's backup store is {path}, but the cluster's is {cluster}");
                 (own.ids(self.random.next_u64())?, reason)
@@ -108,12 +102,12 @@ impl Watcher {
         };
         let reason = format!(
             "{reason}, so it writes and deletes no backup; give all brokers the same --backup-url, or a --backup-dir on one \
-             shared file system"
+             shared file system, or finish the rolling restart"
         );
         // A single broker adopts its store at once, and one without replicas needs none.
         let matters = config.brokers.len() > 1
             && (!ids.is_empty() || config.partitions_of(node).next().is_some());
-        let mismatch = matters.then(|| Mismatch { id: id.clone(), reason });
+        let mismatch = matters.then(|| Mismatch { id: Some(id.clone()), reason });
         self.findings.set_backup_store(Some(ids.clone()), mismatch);
         if let Some(to) = self.poll(config, node, ids).await {
             self.record(config, SettingsChange::BackupStore { from: Some(id), to }).await;

@@ -18,7 +18,7 @@ const NO_DOCUMENT_STORE: &str = "this node has no document store, but the cluste
 
 /// Why a store is not the one with some id. It is void once the cluster has another.
 pub(super) struct Mismatch {
-    pub(super) id: String,
+    pub(super) id: Option<String>,
     pub(super) reason: String,
 }
 
@@ -43,7 +43,7 @@ struct State {
 }
 
 fn reason_for(mismatch: Option<&Mismatch>, id: Option<&String>) -> Option<String> {
-    mismatch.filter(|it| Some(&it.id) == id).map(|it| it.reason.clone())
+    mismatch.filter(|it| it.id.as_ref() == id).map(|it| it.reason.clone())
 }
 
 impl Findings {

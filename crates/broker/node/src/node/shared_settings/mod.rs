@@ -3,6 +3,7 @@
 //! Store calls block, so it runs on a thread of its own. That holds the node only between them.
 
 mod backup_store;
+mod document_store;
 mod findings;
 mod writer;
 
@@ -18,7 +19,7 @@ use skep_env::{Random, watch};
 use skep_feed::EXPORTER_PREFIX;
 use skep_protocol::FeatureLevel;
 use tokio::sync::oneshot;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 pub(super) use self::backup_store::OwnBackupStore;
 pub(super) use self::findings::Findings;
@@ -74,7 +75,8 @@ pub(super) fn start(
         own,
         findings,
         random,
-        has_claimed: Cell::new(false),
+        claim: Cell::default(),
+        next_listing: Cell::default(),
     };
     let run = move || async move {
         tokio::select! {
@@ -95,8 +97,9 @@ struct Watcher {
     own: OwnSettings,
     findings: Arc<Findings>,
     random: Arc<dyn Random>,
-    /// This process has replaced the fencing token in the backup store.
-    has_claimed: Cell<bool>,
+    claim: Cell<writer::Claim>,
+    /// The earliest time at which it looks whether the document store is empty.
+    next_listing: Cell<Option<Instant>>,
 }
 
 impl Watcher {
@@ -138,20 +141,6 @@ impl Watcher {
         }
         *logged = problems;
         Some(())
-    }
-
-    async fn compare_documents(&self, config: &ClusterConfig) -> std::io::Result<()> {
-        let Some(documents) = &self.own.documents else { return Ok(()) };
-        if let Some(id) = &config.settings.document_store {
-            let mismatch =
-                documents.mismatch(id)?.map(|reason| Mismatch { id: id.clone(), reason });
-            self.findings.set_document_mismatch(mismatch);
-        } else if self.may_record()
-            && let Some(id) = documents.identify()?
-        {
-            self.record(config, SettingsChange::DocumentStore(id)).await;
-        }
-        Ok(())
     }
 
     fn may_record(&self) -> bool {
