@@ -60,9 +60,9 @@ pub use exporting::{
 };
 pub use folder::{
     CLUSTER_CONFIG_FILE, CLUSTER_FOLDER, INCOMING_FOLDER, Identity, IdentityError, PARTITIONS_NAME,
-    RESTORE_FOLDER, StoredNodeIdentity, decode_config, keep_history_by_default,
-    keeps_history_by_default, owning_folder, read_json, read_partitions, stored_config,
-    write_partitions,
+    RECOVERY_FILE, RESTORE_FOLDER, StandaloneConfig, StoredNodeIdentity, decode_config,
+    keep_history_by_default, keeps_history_by_default, owning_folder, read_json, read_partitions,
+    stored_config, write_partitions,
 };
 pub use inspection::{Inspection, StateSummary};
 pub use invariant::{InvariantMonitor, InvariantViolation, check_invariants};

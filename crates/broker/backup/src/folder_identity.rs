@@ -41,12 +41,16 @@ impl FolderIdentity {
         }
     }
 
+    /// The ids of its markers.
+    pub(crate) fn ids(&self) -> io::Result<Vec<String>> {
+        let names = self.disk.list(&self.folder)?;
+        Ok(names.iter().filter_map(|it| it.strip_prefix(PREFIX)).map(str::to_owned).collect())
+    }
+
     /// The ids of its markers. If it has none, it gets one from a random number.
     pub fn ids_or_new(&self, random: u64) -> io::Result<Vec<String>> {
         self.disk.create_dir(&self.folder)?;
-        let names = self.disk.list(&self.folder)?;
-        let ids = names.iter().filter_map(|it| it.strip_prefix(PREFIX));
-        let mut ids: Vec<_> = ids.map(str::to_owned).collect();
+        let mut ids = self.ids()?;
         if ids.is_empty() {
             let id = format!("{random:016x}");
             self.disk.open(&self.marker(&id), OpenMode::Create)?.sync_data()?;

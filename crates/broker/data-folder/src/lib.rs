@@ -13,4 +13,4 @@ mod switch;
 
 pub use config::{DataLocation, FolderConfig, OpenState};
 pub use folder::{DataFolder, journal_name};
-pub use switch::{RECOVERY_FILE, begin_switch, discard_staged, finish_switch, staged_folder};
+pub use switch::{begin_switch, discard_staged, finish_switch, staged_folder};

@@ -14,16 +14,13 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use skep_broker_api::{INCOMING_FOLDER, RESTORE_FOLDER};
+use skep_broker_api::{INCOMING_FOLDER, RECOVERY_FILE, RESTORE_FOLDER};
 use skep_env::{Disk, remove_tree};
 
 const STAGED: &str = "staged";
 const OUTGOING: &str = "outgoing";
 const VERSION: &str = "skep.version";
 const LOCK: &str = "skep.lock";
-
-/// The file with a standalone broker's mode. It is replaced and not kept, so the old data has no restore pending.
-pub const RECOVERY_FILE: &str = "recovery.json";
 
 /// The entries of a data folder that a restore need not create, besides the replicas' folders. Whatever else an operator
 /// keeps there, such as backups, documents or the administrator's password, stays in place.
@@ -96,6 +93,7 @@ pub fn finish_switch(disk: &dyn Disk, data: &Path) -> io::Result<bool> {
         old.retain(|name| {
             name.starts_with("partition-")
                 || OPTIONAL.contains(&name.as_str())
+                // That file is replaced and not kept, so the old data has no restore pending.
                 || (new.contains(name) && name != RECOVERY_FILE)
         });
         let (version, rest): (Vec<_>, _) = old.into_iter().partition(|name| name == VERSION);

@@ -3,6 +3,7 @@
 //! Settings and tools read them without opening the folder, also while a broker runs.
 
 mod identity;
+mod recovery;
 mod stored_node;
 
 use std::io;
@@ -14,6 +15,7 @@ use skep_env::{Disk, OpenMode, read_file, replace_file};
 use crate::cluster_config::ClusterConfig;
 
 pub use identity::{Identity, IdentityError};
+pub use recovery::{RECOVERY_FILE, StandaloneConfig};
 pub use stored_node::StoredNodeIdentity;
 
 /// Reads a JSON file; `None` if it does not exist.

@@ -26,7 +26,7 @@ pub enum DocumentTarget {
 
 /// Verified documents, and their target.
 pub(super) struct Plan {
-    target: Documents,
+    pub(super) target: Documents,
     /// Their changes since the full backup, if there are any.
     chain: Option<DocumentChain>,
 }

@@ -9,6 +9,7 @@ mod documents;
 mod online;
 mod retained_log;
 mod shape;
+mod stores;
 mod target;
 mod verify;
 
@@ -16,10 +17,10 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 
-use skep_broker_api::{BackupError, BackupId, BackupStore, Environment};
+use skep_broker_api::{BackupError, BackupId, BackupStore, Environment, SharedSettings};
 use skep_cluster::BackupRef;
 use skep_data_folder::OpenState;
-use skep_protocol::{PartitionId, fnv};
+use skep_protocol::{FeatureLevel, PartitionId, fnv};
 use skep_storage::{FolderLevel, UnfinishedDataDir};
 use skep_view::RestoredHistory;
 
@@ -128,7 +129,15 @@ async fn fill_folder(
     let replication_factor = shape.replication_factor();
     let target = Target { store, settings, env, manifest, backup, shape, on_partition };
     let filled = target.fill(&folder).await.and_then(|(partitions, histories)| {
-        let documents = archive.map_or(Ok(0), |it| it.import(store, &target.manifest, false))?;
+        let import = |it: &documents::Plan| it.import(store, &target.manifest, false);
+        let documents = archive.as_ref().map_or(Ok(0), import)?;
+        // An online restore keeps the cluster's record, and release 0.1.4 cannot read one.
+        let stores = if online.is_none() && target.manifest.restored_level() >= FeatureLevel::V5 {
+            stores::identify(store, archive.as_ref().map(|it| &it.target), env)?
+        } else {
+            SharedSettings::default()
+        };
+        target.write_identity(folder.path(), stores).map_err(BackupError::target)?;
         Ok((histories, partitions, documents))
     });
     match filled {

@@ -7,8 +7,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use skep_broker_api::{
-    BackupError, BackupStore, CLUSTER_FOLDER, CLUSTER_ID_DEFAULT, Environment, Identity,
-    METADATA_PARTITION, Part, Protection, RemoteError, keep_history_by_default, write_partitions,
+    BackupError, BackupStore, CLUSTER_FOLDER, CLUSTER_ID_DEFAULT, ClusterConfig, Environment,
+    Identity, METADATA_PARTITION, Part, Protection, RemoteError, SharedSettings, StandaloneConfig,
+    keep_history_by_default, write_partitions,
 };
 use skep_cluster::{BackupRef, MetadataStore};
 use skep_data_folder::journal_name;
@@ -88,7 +89,6 @@ impl Target<'_> {
             self.report(part, true);
         }
         drop(journal);
-        self.write_identity(folder.path()).map_err(BackupError::target)?;
         Ok((restored, histories))
     }
 
@@ -107,13 +107,17 @@ impl Target<'_> {
         Identity { cluster_id, node_id: self.settings.node_id }
     }
 
-    /// Writes the identity, the initial cluster configuration and the restore mark.
-    fn write_identity(&self, folder: &Path) -> io::Result<()> {
+    /// Writes the identity, the initial cluster configuration with these settings, if any, and the restore mark.
+    pub(super) fn write_identity(&self, folder: &Path, settings: SharedSettings) -> io::Result<()> {
         let disk = &self.env.disk;
         self.identity().claim(&**disk, folder).map_err(io::Error::other)?;
         if let Shape::Cluster(config) = &self.shape {
-            let cluster = folder.join(CLUSTER_FOLDER);
-            MetadataStore::open(disk.clone(), cluster, METADATA_PARTITION)?.remember(config)?;
+            let settings = if settings.is_empty() { config.settings.clone() } else { settings };
+            let (cluster, config) =
+                (folder.join(CLUSTER_FOLDER), ClusterConfig { settings, ..(**config).clone() });
+            MetadataStore::open(disk.clone(), cluster, METADATA_PARTITION)?.remember(&config)?;
+        } else if !settings.is_empty() {
+            StandaloneConfig { settings, ..StandaloneConfig::default() }.write(&**disk, folder)?;
         }
         skep_cluster::mark_restored(&**disk, folder, self.backup.clone(), &*self.env.random)?;
         keep_history_by_default(&**disk, folder)?;

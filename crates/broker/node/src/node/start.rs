@@ -301,7 +301,7 @@ fn known_config(
         // The folder may be that of a standalone broker.
         let exporting = exporting::stored(data)?;
         (first.exporting, first.exporters) = (exporting.state, exporting.exporters);
-        first.settings = recovery::stored_settings(data)?;
+        first.settings = recovery::stored_config(data)?.settings;
     }
     if let Some(stored) = incarnation.config.iter().chain(&stored).max_by_key(|it| it.version) {
         check_flags(stored, &incarnation.claim, config, settings)?;

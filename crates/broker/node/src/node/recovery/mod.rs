@@ -15,20 +15,17 @@ mod staging;
 mod steps;
 
 use std::collections::BTreeMap;
-use std::io;
-use std::path::Path;
 use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
-use serde::{Deserialize, Serialize};
 use skep_backup::RestoreTarget;
 use skep_broker_api::{
-    BackupStore, BrokerError, CLUSTER_ID_DEFAULT, ClusterConfig, Environment, FinishedChange, Mode,
-    Recovery, RecoveryReport, Refusal, Restore, RestorePhase, SharedSettings, read_json,
+    BackupStore, BrokerError, CLUSTER_ID_DEFAULT, ClusterConfig, Environment, Mode, RECOVERY_FILE,
+    RecoveryReport, Refusal, Restore, RestorePhase, StandaloneConfig,
 };
 use skep_cluster::{KnownConfig, assert_step};
-use skep_data_folder::{DataFolder, RECOVERY_FILE, begin_switch};
-use skep_env::{Disk, blocking, replace_file, task, watch};
+use skep_data_folder::{DataFolder, begin_switch};
+use skep_env::{blocking, task, watch};
 use tokio::task::AbortHandle;
 
 use crate::limits::RECOVERY_POLL;
@@ -80,36 +77,12 @@ impl RecoveryState {
     }
 }
 
-/// The part of its configuration that a standalone broker stores.
-#[derive(Default, Serialize, Deserialize)]
-struct StoredRecovery {
-    recovery: Recovery,
-    last: Option<FinishedChange>,
-    #[serde(default, skip_serializing_if = "SharedSettings::is_empty")]
-    settings: SharedSettings,
-}
-
-/// The settings that a standalone broker has recorded.
-pub(super) fn stored_settings(data: &DataFolder) -> Result<SharedSettings, BrokerError> {
-    StoredRecovery::read(data).map(|it| it.settings)
-}
-
-impl StoredRecovery {
-    fn write(config: &ClusterConfig, disk: &dyn Disk, folder: &Path) -> io::Result<()> {
-        let ClusterConfig { recovery, last, settings, .. } = config.clone();
-        let stored = Self { recovery, last, settings };
-        replace_file(disk, folder, RECOVERY_FILE, &serde_json::to_vec(&stored)?)
-    }
-
-    fn read(data: &DataFolder) -> Result<Self, BrokerError> {
+/// What a standalone broker has stored of its configuration.
+pub(super) fn stored_config(data: &DataFolder) -> Result<StandaloneConfig, BrokerError> {
+    StandaloneConfig::read(&*data.disk, &data.folder).map_err(|error| {
         let path = data.folder.join(RECOVERY_FILE);
-        read_json(&*data.disk, &path).map(Option::unwrap_or_default).map_err(|error| {
-            BrokerError::internal(format!(
-                "cannot read {}: {error}; check the disk",
-                path.display()
-            ))
-        })
-    }
+        BrokerError::internal(format!("cannot read {}: {error}; check the disk", path.display()))
+    })
 }
 
 impl RunningNode {
@@ -173,7 +146,7 @@ impl NodeState {
     /// Loads the mode. Call it before the first replica starts.
     pub(super) fn load_recovery(&self, data: &DataFolder) -> Result<(), BrokerError> {
         if self.cluster.is_none() {
-            let StoredRecovery { recovery, last, settings } = StoredRecovery::read(data)?;
+            let StandaloneConfig { recovery, last, settings } = stored_config(data)?;
             let brokers = BTreeMap::from([(self.layout.node_id.unwrap_or(0), String::new())]);
             let first =
                 ClusterConfig::initial(CLUSTER_ID_DEFAULT, &brokers, self.layout.partitions, 1);
@@ -202,13 +175,15 @@ impl NodeState {
         };
         let checked = self.invariants.check(|| assert_step(&before, &next));
         checked.map_err(|violation| Refusal::unavailable(violation.to_string()))?;
-        blocking(|| StoredRecovery::write(&next, &*data.disk, &data.folder)).map_err(|error| {
-            let path = data.folder.join(RECOVERY_FILE);
-            Refusal::unavailable(format!(
-                "cannot write {}: {error}; check the disk",
-                path.display()
-            ))
-        })?;
+        blocking(|| StandaloneConfig::of(&next).write(&*data.disk, &data.folder)).map_err(
+            |error| {
+                let path = data.folder.join(RECOVERY_FILE);
+                Refusal::unavailable(format!(
+                    "cannot write {}: {error}; check the disk",
+                    path.display()
+                ))
+            },
+        )?;
         self.known().learn(Arc::new(next));
         Ok(())
     }

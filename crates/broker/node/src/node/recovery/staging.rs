@@ -13,7 +13,7 @@ use skep_backup::{
 };
 use skep_broker_api::{
     BackupError, BackupStore, ClusterConfig, Environment, Recovery, Refusal, Restore, RestorePhase,
-    Staging, read_json,
+    Staging, StandaloneConfig, read_json,
 };
 use skep_data_folder::{DataFolder, discard_staged, staged_folder};
 use skep_env::{Disk, read_file, replace_file};
@@ -22,7 +22,7 @@ use tokio::sync::oneshot;
 
 use crate::limits::{RECOVERY_POLL, RESTORE_RETRY_PAUSE};
 use crate::node::NodeState;
-use crate::node::recovery::{StoredRecovery, steps};
+use crate::node::recovery::steps;
 
 const REPORT_FILE: &str = "restore.json";
 
@@ -313,7 +313,7 @@ impl Job {
             replace_file(disk, folder, DOCUMENTS_PENDING, b"").map_err(failed)?;
         }
         if self.target.is_standalone {
-            StoredRecovery::write(&self.config, disk, folder).map_err(failed)?;
+            StandaloneConfig::of(&self.config).write(disk, folder).map_err(failed)?;
         }
         let partitions = times.lock().clone();
         let report = Staging { token, partitions, is_complete: true, ..Staging::default() };
