@@ -27,6 +27,7 @@ mod hold;
 mod identity;
 pub mod limits;
 mod objects;
+mod probes;
 mod spool;
 mod tenants;
 #[cfg(test)]

@@ -23,3 +23,6 @@ pub const CHUNK_BYTES: usize = 128 * 1024;
 
 /// Files that one call lists, with their versions: a second at a millisecond of latency.
 pub(crate) const LISTED_AT_ONCE: usize = if cfg!(test) { 2 } else { 1_000 };
+
+/// Probes that a store keeps: more than the nodes that start at once, so that the cluster's newest is never deleted.
+pub(crate) const PROBES_MAX: usize = if cfg!(test) { 3 } else { 256 };

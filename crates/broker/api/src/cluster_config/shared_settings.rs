@@ -14,6 +14,10 @@ pub struct SharedSettings {
     pub exporters: BTreeSet<String>,
     /// The id of the document store, while it has documents.
     pub document_store: Option<String>,
+    /// The file that the node which started last has added to that store. An earlier copy of the store lacks it.
+    pub document_probe: Option<String>,
+    /// A node lacks that file, so the nodes use different copies of the store.
+    pub has_split_documents: bool,
     /// The id of the backup store: the URL of a bucket, or the marker of a folder.
     pub backup_store: Option<String>,
     /// The paths at which this or an earlier store has had a completed backup, with its id. Another folder there is an
@@ -33,6 +37,10 @@ pub enum SettingsChange {
     DocumentStore(String),
     /// Forgets the document store with this id, which is empty.
     EmptyDocumentStore(String),
+    /// Replaces the probe of the document store, which all nodes then look for.
+    DocumentProbe(String),
+    /// A node's document store lacks this probe.
+    MissingDocumentProbe(String),
     /// Replaces the backup store, if it is still `from`.
     BackupStore {
         /// The id of the recorded store.
@@ -82,7 +90,20 @@ impl super::ClusterConfig {
                 settings.document_store.get_or_insert_with(|| id.clone());
             }
             SettingsChange::EmptyDocumentStore(id) => {
-                settings.document_store.take_if(|it| it == id);
+                if settings.document_store.take_if(|it| it == id).is_some() {
+                    (settings.document_probe, settings.has_split_documents) = (None, false);
+                }
+            }
+            SettingsChange::DocumentProbe(name) => {
+                if settings.document_store.is_some()
+                    && settings.document_probe.as_ref() != Some(name)
+                {
+                    (settings.document_probe, settings.has_split_documents) =
+                        (Some(name.clone()), false);
+                }
+            }
+            SettingsChange::MissingDocumentProbe(name) => {
+                settings.has_split_documents |= settings.document_probe.as_ref() == Some(name);
             }
             SettingsChange::BackupStore { from, to }
                 if settings.backup_store == *from && from != to =>
@@ -159,6 +180,22 @@ mod tests {
             add(config.with_settings(&SettingsChange::NoWriter).unwrap(), Some(1), 100),
             None
         );
+    }
+
+    #[test]
+    fn only_the_newest_probe_shows_a_split() {
+        let probe = |it: &str| SettingsChange::DocumentProbe(it.to_owned());
+        let missing = |it: &str| SettingsChange::MissingDocumentProbe(it.to_owned());
+        assert_eq!(first().with_settings(&probe("1")), None);
+        let changes = [SettingsChange::DocumentStore("a".to_owned()), probe("1"), missing("1")];
+        let split = changes.iter().fold(first(), |config, it| config.with_settings(it).unwrap());
+        assert!(split.settings.has_split_documents);
+        assert_eq!(split.with_settings(&probe("1")), None);
+        let next = split.with_settings(&probe("2")).unwrap();
+        assert!(!next.settings.has_split_documents);
+        assert_eq!(next.with_settings(&missing("1")), None);
+        let empty = SettingsChange::EmptyDocumentStore("a".to_owned());
+        assert!(split.with_settings(&empty).unwrap().settings.is_empty());
     }
 
     #[test]

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use skep_backup::{DocumentTarget, FolderStore, RestoreSettings, restore};
 use skep_broker_api::{
     Backend, BackupState, Environment, ExporterChange, FeatureLevel, ManageRequest, SharedSettings,
 };
@@ -12,7 +13,7 @@ use skep_documents::{Documents, Folder, Metadata};
 use skep_exporter::{Argument, Arguments, Kind, Wish, build};
 use skep_node::{BrokerConfig, RunningNode};
 
-use crate::backup::ended;
+use crate::backup::{ended, restore_settings};
 use crate::copies::copy_folder;
 use crate::support::*;
 
@@ -275,6 +276,81 @@ async fn a_document_store_moves_with_its_files_or_while_it_is_empty() {
     cluster.until_quiet().await;
     cluster.upload("c").unwrap();
     cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_on_a_copy_of_the_document_store_is_reported_until_all_have_the_same() {
+    let mut cluster = Cluster::start(3, DOCUMENTS).await;
+    cluster.upload("a").unwrap();
+    cluster.until_recorded(|it| it.document_probe.is_some()).await;
+    cluster.back_up(1).await;
+    copy_folder(&cluster.path("documents"), &cluster.path("moved"));
+    let moved = Flags { documents: Some("moved"), ..BACKUPS };
+    // A mistake on one broker is undone, and then all are moved one by one.
+    for (ids, last) in [(vec![0], (0, DOCUMENTS)), (vec![0, 1], (2, moved))] {
+        for id in ids {
+            cluster.restart(id, moved).await;
+            until_ready(cluster.brokers.values()).await;
+        }
+        for node in cluster.brokers.values() {
+            until_problem(node, "different copies of the document store").await;
+        }
+        if last.0 == 0 {
+            assert_refuses(&cluster.brokers[&0], "different copies of the document store").await;
+        }
+        let before = cluster.brokers[&1].cluster_config().unwrap().settings.document_probe.clone();
+        cluster.restart(last.0, last.1).await;
+        let probe =
+            async || cluster.brokers[&1].cluster_config().unwrap().settings.document_probe.clone();
+        eventually(probe, |it| *it != before).await;
+        cluster.until_quiet().await;
+    }
+    until_ready(cluster.brokers.values()).await;
+    cluster.back_up(2).await;
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_empty_mount_point_is_noticed_at_the_first_start_after_a_restore() {
+    for size in [1, 3] {
+        let mut cluster = Cluster::start(size, DOCUMENTS).await;
+        cluster.upload("a").unwrap();
+        cluster.back_up(1).await;
+        cluster.stop().await;
+        fs::remove_dir_all(cluster.path("documents")).unwrap();
+        fs::create_dir(cluster.path("documents")).unwrap();
+        let (env, peers) = (Environment::system(), cluster.peers.clone());
+        let store = FolderStore::new(env.disk.clone(), &cluster.path("share"));
+        for id in 0..size {
+            let data_dir = cluster.path(&id.to_string());
+            fs::remove_dir_all(&data_dir).unwrap();
+            let settings = RestoreSettings {
+                data_dir,
+                brokers: if size > 1 { peers.clone() } else { BTreeMap::new() },
+                partitions: None,
+                cluster_id: None,
+                documents: DocumentTarget::Store(Documents::new(Folder::shared(
+                    cluster.path("documents"),
+                ))),
+                ..restore_settings(Path::new(""), id, &peers)
+            };
+            let runtime = tokio::runtime::Handle::current();
+            tokio::task::block_in_place(|| runtime.block_on(restore(&store, &settings, &env)))
+                .unwrap();
+        }
+        let away = ["documents", "share"].map(|it| unmount(&cluster.path(it)));
+        cluster.restart_all(DOCUMENTS).await;
+        assert!(cluster.upload("b").unwrap_err().to_string().contains("Mount the share"));
+        for node in cluster.brokers.values() {
+            until_problem(node, "is not the cluster's document store").await;
+            until_problem(node, "is not the cluster's backup store").await;
+        }
+        away.iter().for_each(|it| mount(it));
+        cluster.until_quiet().await;
+        cluster.until_recorded(|it| !it.writer_tokens.is_empty()).await;
+        cluster.back_up(2).await;
+        cluster.stop().await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -16,6 +16,10 @@ use crate::node::NodeState;
 const NO_DOCUMENT_STORE: &str = "this node has no document store, but the cluster has one; set --documents-url or \
                                  --documents-dir as on the other nodes";
 
+const SPLIT_DOCUMENTS: &str = "the nodes use different copies of the document store, so no backup is taken or deleted. \
+                               Copy all files of each to the one that stays, and restart the other nodes with it. If \
+                               those nodes are gone, restart any node";
+
 /// Why a store is not the one with some id. It is void once the cluster has another.
 pub(super) struct Mismatch {
     pub(super) id: Option<String>,
@@ -92,7 +96,8 @@ impl Findings {
         let state = self.0.lock();
         let lacks_store = state.lacks_document_store && cluster.document_store.is_some();
         let documents = reason_for(state.documents.as_ref(), cluster.document_store.as_ref())
-            .or_else(|| lacks_store.then(|| NO_DOCUMENT_STORE.to_owned()));
+            .or_else(|| lacks_store.then(|| NO_DOCUMENT_STORE.to_owned()))
+            .or_else(|| cluster.has_split_documents.then(|| SPLIT_DOCUMENTS.to_owned()));
         StoreMismatches {
             backups: reason_for(state.backups.as_ref(), cluster.backup_store.as_ref()),
             documents: documents.filter(|_| state.backs_up_documents),
@@ -126,7 +131,8 @@ impl NodeState {
                  add it and restart, or give up its records with `skep exporters disable {name}`"
             )
         });
-        let documents = documents.filter(|_| state.lacks_document_store);
+        let split = config.settings.has_split_documents.then(|| SPLIT_DOCUMENTS.to_owned());
+        let documents = documents.filter(|_| state.lacks_document_store).or(split);
         absent.chain(backups).chain(documents).chain(state.failures.iter().cloned()).collect()
     }
 }

@@ -7,7 +7,7 @@ mod document_store;
 mod findings;
 mod writer;
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
 
@@ -76,6 +76,7 @@ pub(super) fn start(
         findings,
         random,
         claim: Cell::default(),
+        probe: RefCell::default(),
         next_listing: Cell::default(),
     };
     let run = move || async move {
@@ -98,6 +99,7 @@ struct Watcher {
     findings: Arc<Findings>,
     random: Arc<dyn Random>,
     claim: Cell<writer::Claim>,
+    probe: RefCell<document_store::Probe>,
     /// The earliest time at which it looks whether the document store is empty.
     next_listing: Cell<Option<Instant>>,
 }

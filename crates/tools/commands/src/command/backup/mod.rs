@@ -123,7 +123,7 @@ fn client(target: &ManagementArgs) -> Result<ApiClient, Failure> {
     target.client(TIMEOUT, |status| match status {
         400 | 501 => "No backup was taken.",
         404 | 409 => "See `skep backup list`.",
-        503 => "Retry in a moment.",
+        503 => "Retry once `skep health` reports no problem.",
         _ => "Check the node's log.",
     })
 }
