@@ -169,7 +169,7 @@ impl SimCluster {
         self.0.zones.borrow_mut().insert(id, zone);
     }
 
-    fn configure(&self, id: NodeId) -> Configure {
+    pub(crate) fn configure(&self, id: NodeId) -> Configure {
         if id.is_gateway() {
             let config = GatewayConfig {
                 cluster_id: CLUSTER_ID.to_owned(),
@@ -469,9 +469,10 @@ impl SimCluster {
         self.network().heal_all();
         self.0.share.heal();
         for id in self.nodes() {
+            self.node(id).mount_own_volume();
             self.disk(id).heal();
             self.clock(id).correct();
-            self.node(id).set_unmounted(false);
+            self.node(id).mount_point.wrong.lock().take();
             self.node(id).set_lacks_exporter(false);
             if self.is_paused(id) {
                 self.resume(id);

@@ -8,7 +8,7 @@ use skep_env::simulation::Simulator;
 use tokio::sync::oneshot;
 
 use crate::coverage::Overlaps;
-use crate::node_id::NodeId;
+use crate::node_id::{CLONES, NodeId};
 use crate::probe::{Hit, Probe};
 use crate::world::acting_node;
 
@@ -102,7 +102,10 @@ impl Simulator for Hooks {
     }
 
     fn probe(&self, name: &'static str, partition: u32, value: u64) {
-        let Some((probe, node)) = Probe::named(name).zip(acting_node()) else { return };
+        let Some((probe, node)) = Probe::named(name).zip(acting_node().filter(|it| *it < CLONES))
+        else {
+            return;
+        };
         let hit = Hit { probe, node: NodeId(node), partition, value };
         self.overlaps().observe(hit);
         self.listeners.borrow_mut().retain_mut(|listener| listener(hit).is_continue());

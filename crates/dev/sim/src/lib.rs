@@ -47,6 +47,7 @@ pub mod trace;
 mod truth;
 pub mod tuning;
 mod view_folder;
+mod volume;
 pub mod workload;
 mod world;
 

@@ -6,7 +6,6 @@ use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Waker};
 
 use skep_broker_api::{Environment, GatewayConfig, NodeClock};
@@ -22,10 +21,11 @@ use crate::disk::SimDisk;
 use crate::life::{Crash, Life};
 use crate::node_id::NodeId;
 use crate::port::{CALLS_MAX, Call, Open, Port};
-use crate::share::Mounted;
+use crate::share::{MountPoint, Mounted};
 use crate::store::SimStores;
 use crate::trace::Kind;
 use crate::view_folder::ViewFolder;
+use crate::volume::Volume;
 use crate::world::{World, acting};
 
 /// What a node is started with.
@@ -45,7 +45,9 @@ pub(crate) struct Node {
     pub(crate) disk: SimDisk,
     /// What it sees besides, together with other nodes.
     share: Option<SimDisk>,
-    is_unmounted: Arc<AtomicBool>,
+    pub(crate) mount_point: Arc<MountPoint>,
+    /// Its volume, while it has a wrong one.
+    pub(crate) own_volume: RefCell<Option<Volume>>,
     pub(crate) lacks_exporter: Cell<bool>,
     pub(crate) stores: SimStores,
     pub(crate) view: ViewFolder,
@@ -80,7 +82,8 @@ impl Node {
             world: world.clone(),
             disk: SimDisk::new(id, seeds.part("disk"), world.trace().clone()),
             share,
-            is_unmounted: Arc::default(),
+            mount_point: Arc::new(MountPoint::new()),
+            own_volume: RefCell::default(),
             lacks_exporter: Cell::new(false),
             stores: SimStores::default(),
             view: ViewFolder::default(),
@@ -108,10 +111,6 @@ impl Node {
     pub(crate) fn pause(&self, paused: bool) {
         self.paused.set(paused);
         self.wake();
-    }
-
-    pub(crate) fn set_unmounted(&self, is_unmounted: bool) {
-        self.is_unmounted.store(is_unmounted, Ordering::Relaxed);
     }
 
     /// Changes its settings, and kills it so that the operator restarts it with them.
@@ -159,7 +158,7 @@ impl Node {
             Some(share) => Arc::new(Mounted {
                 own,
                 share: share.share(life.clone()),
-                is_unmounted: self.is_unmounted.clone(),
+                mount_point: self.mount_point.clone(),
             }),
             None => own,
         }

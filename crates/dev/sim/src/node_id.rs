@@ -10,6 +10,9 @@ pub const GATEWAYS: u32 = 100;
 /// What the machine with the backups is called; it is no node.
 pub const SHARE_NODE: NodeId = NodeId(900);
 
+/// The number of the first machine with a copy of a broker; it is no node.
+pub(crate) const CLONES: u32 = 1_000;
+
 impl NodeId {
     /// The broker of this number.
     #[must_use]

@@ -281,6 +281,13 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
                 alarms.clone(),
             ));
         }
+        if scenario.disaster.is_none() && scenario.faults.iter().all(|it| it.fault.is_routine()) {
+            tasks.spawn(truth::guards::watch_routine(
+                run.cluster.clone(),
+                run.outages.clone(),
+                alarms.clone(),
+            ));
+        }
         run.unsafe_phase(&mut tasks).await;
         drop(reading);
         end = run.healing_phase(&mut tasks).await;
@@ -295,7 +302,7 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
         end.left.extend(run.outages.refusals());
     }
     drop(tasks);
-    alarms.borrow_mut().extend(run.outages.failed_replays());
+    alarms.borrow_mut().extend(run.outages.violations());
     let mut first = run.observe(end, started).await;
     let pairs: Vec<_> = world.hooks().overlaps().reached().collect();
     let restored = restored::restore(&run, &mut first.evidence).await;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::disaster::Disaster;
 use crate::fault::{self, Planned};
-use crate::seeds::Seeds;
+use crate::seeds::{Seeds, time_below};
 use crate::tuning::Tuning;
 use crate::workload::{self, Action, Burst, File, Timed};
 
@@ -92,8 +92,10 @@ pub struct Scenario {
 const NOISY_EVERY: u64 = 16;
 /// Every so many seeds one has a broken link, and no other fault.
 const BROKEN_LINK_EVERY: u64 = 50;
+/// Every so many seeds one has only slow disks and restarts.
+const ROUTINE_EVERY: u64 = 25;
 
-/// How long that lasts, in milliseconds: twice the time until leaders react to it.
+/// How long a broken link lasts, in milliseconds: twice the time until leaders react to it.
 const BROKEN_LINK_MS: u64 = 14_000;
 
 /// Longest phase with faults, in milliseconds.
@@ -107,6 +109,8 @@ impl Scenario {
             Self::noisy(seed)
         } else if seed % BROKEN_LINK_EVERY == BROKEN_LINK_EVERY - 1 {
             Self::broken_link(seed)
+        } else if seed % ROUTINE_EVERY == ROUTINE_EVERY / 2 {
+            Self::routine(seed)
         } else {
             Self::with_shape(seed, shape(seed))
         }
@@ -156,6 +160,21 @@ impl Scenario {
             faults: vec![Planned::at(20, BROKEN_LINK_MS - 20, fault)],
             ..base
         }
+    }
+
+    /// A run with a slow disk, a rolling restart, and those of its seed's faults that are routine.
+    fn routine(seed: u64) -> Self {
+        let mut scenario = Self { disaster: None, ..Self::with_shape(seed, shape(seed)) };
+        let mut chance = Seeds::new(seed).part("routine").chance();
+        let node = u32::try_from(chance.below(scenario.shape.brokers as usize)).unwrap_or(0);
+        let slow = fault::Fault::SlowDisk { node, sync_ms: chance.pick(&[50, 400, 2_500]) };
+        scenario.faults.retain(|it| it.fault.is_routine());
+        for fault in [slow, fault::Fault::RollingRestart] {
+            let at_ms = time_below(&mut chance, scenario.duration_ms / 2);
+            scenario.faults.push(Planned::at(at_ms, scenario.duration_ms / 2, fault));
+        }
+        scenario.faults.sort_by_key(|it| it.at_ms);
+        scenario
     }
 
     /// The run of a seed on a cluster of this shape.

@@ -80,6 +80,7 @@ impl Activity {
             Fault::FlipBit { .. }
             | Fault::Wipe { .. }
             | Fault::Rollback { .. }
+            | Fault::ForgetVolume { .. }
             | Fault::DamageView { .. } => Self::DataLoss,
             Fault::ClockJump { .. } | Fault::ClockDrift { .. } => Self::ClockSkew,
             Fault::ExportOutage => Self::ExportOutage,
@@ -95,6 +96,9 @@ impl Activity {
             | Fault::RemoveCopies { .. }
             | Fault::ForgetExporter { .. }
             | Fault::UnmountShare { .. }
+            | Fault::ForgetVolumes { .. }
+            | Fault::ConfuseVolumes { .. }
+            | Fault::Clone { .. }
             | Fault::Backup
             | Fault::Rebalance => return None,
         })

@@ -10,7 +10,7 @@ use skep_protocol::{PartitionId, Record};
 use skep_random::Chance;
 use tokio::time::{Instant, sleep};
 
-use super::{Disaster, Membership, STEP_MAX, agree_on_incarnation};
+use super::{Disaster, Membership, STEP_MAX, agree_on_incarnation, snapshots};
 use crate::check::Violation;
 use crate::cluster::{NodeId, SimCluster};
 use crate::evidence::Recorder;
@@ -45,7 +45,14 @@ pub(super) async fn run(
     if members.brokers.len() == 1 {
         return Ok(true);
     }
-    let intact = lose_majority(run, disaster, members, chance).await;
+    let intact = if disaster == Disaster::PutBackSnapshots {
+        let Some(newest) = snapshots::put_back(run, members, chance).await? else {
+            return Ok(true);
+        };
+        BTreeSet::from([newest])
+    } else {
+        lose_majority(run, disaster, members, chance).await
+    };
     let lost: BTreeSet<u32> = members.brokers.difference(&intact).copied().collect();
     violations.extend(watch_reports(cluster, healed).await);
     if !violations.is_empty() {

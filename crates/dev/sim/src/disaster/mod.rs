@@ -3,9 +3,11 @@
 //!
 //! - `replacement`: every disk is replaced, each as soon as the previous broker is ready.
 //! - `lost_quorum`: a majority loses its disks or its machines, and the rest is reconfigured by force.
+//! - `snapshots`: the same, but the majority has older snapshots instead.
 
 mod lost_quorum;
 mod replacement;
+mod snapshots;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -24,6 +26,9 @@ use crate::workload::{Action, Burst, File, perform};
 
 /// Runs with several brokers in which a disaster strikes, in percent.
 const DISASTER_PERCENT: usize = 25;
+
+/// Disasters in which snapshots are put back, in percent.
+const SNAPSHOTS_PERCENT: usize = 20;
 
 /// The load during a disaster, and the pause between two bursts of it.
 const LOAD: Burst = Burst { commands: 3, gap_ms: 2 };
@@ -45,13 +50,18 @@ pub enum Disaster {
     WipeMajority,
     /// Half or more of the brokers are gone, and return only after they were removed.
     LoseRegion,
+    /// All brokers are put back to snapshots of different moments.
+    PutBackSnapshots,
 }
 
 impl Disaster {
     pub(crate) fn random(seeds: Seeds, shape: &Shape) -> Option<Self> {
         let mut chance = seeds.chance();
         let kinds = [Self::ReplaceDisks, Self::WipeMajority, Self::LoseRegion];
-        (shape.brokers > 1 && chance.percent(DISASTER_PERCENT)).then(|| chance.pick(&kinds))
+        (shape.brokers > 1 && chance.percent(DISASTER_PERCENT)).then(|| {
+            let kind = chance.pick(&kinds);
+            if chance.percent(SNAPSHOTS_PERCENT) { Self::PutBackSnapshots } else { kind }
+        })
     }
 }
 

@@ -288,7 +288,7 @@ mod tests {
                 }
             }
         }
-        assert_eq!(kinds.len(), 33, "{kinds:?}");
+        assert_eq!(kinds.len(), 39, "{kinds:?}");
         use Probe::{BackupCut, CheckpointStored, MembershipCommitted, SnapshotInstalled};
         let aimed = [CheckpointStored, MembershipCommitted, SnapshotInstalled, BackupCut];
         assert!(crashes.is_superset(&aimed.into()), "{crashes:?}");

@@ -6,7 +6,7 @@ use skep_broker_api::PartitionRole;
 use skep_env::DiskOperation;
 use tokio::time::Instant;
 
-use super::mistakes::{forget_exporter, unmount_share};
+use super::mistakes::make;
 use super::rollback::roll_back;
 use super::scaling::{manage, request_of};
 use super::{Backups, Fault, Outages, Planned};
@@ -132,8 +132,12 @@ pub(crate) async fn inflict(injector: &Injector, planned: Planned) {
                 }
             }
         }
-        Fault::ForgetExporter { node } => forget_exporter(cluster, node, lasting).await,
-        Fault::UnmountShare { node } => unmount_share(cluster, node, lasting).await,
+        fault @ (Fault::ForgetExporter { .. }
+        | Fault::UnmountShare { .. }
+        | Fault::ForgetVolume { .. }
+        | Fault::ForgetVolumes { .. }
+        | Fault::ConfuseVolumes { .. }
+        | Fault::Clone { .. }) => make(cluster, outages, fault, lasting).await,
         Fault::Backup => backups.take(cluster).await,
         Fault::ExportOutage => injector.sink.fail_until(end),
         fault @ (Fault::Rebalance

@@ -2,6 +2,7 @@
 
 mod backups;
 mod budget;
+mod clones;
 mod generate;
 mod inflict;
 mod mistakes;
@@ -10,6 +11,7 @@ mod operator;
 mod rollback;
 mod scaling;
 mod schedule;
+mod volumes;
 
 use serde::{Deserialize, Serialize};
 
@@ -19,10 +21,12 @@ pub use generate::generate;
 pub(crate) use inflict::{Injector, leader};
 pub(crate) use operations::add_backups;
 pub(crate) use operator::{Operator, Outages};
+pub(crate) use rollback::outdated_snapshot;
 pub(crate) use scaling::settled_replication_factor;
 pub(crate) use schedule::schedule;
 
 use crate::probe::Probe;
+pub use crate::share::WrongShare;
 
 /// One thing that goes wrong. Nodes are numbered as in [`crate::NodeId`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -221,8 +225,33 @@ pub enum Fault {
         /// The broker; all if there is none.
         node: Option<u32>,
     },
-    /// Brokers have an empty folder in the place of the backup share.
+    /// Brokers have something else in the place of the backup share.
     UnmountShare {
+        /// The broker; all if there is none.
+        node: Option<u32>,
+        /// What they have.
+        #[serde(default)]
+        instead: WrongShare,
+    },
+    /// A broker is restarted without its volume, and with it at the end.
+    ForgetVolume {
+        /// The broker.
+        node: u32,
+    },
+    /// After a power failure all brokers but one start without their volumes, and with them at the end.
+    ForgetVolumes {
+        /// The broker that has its volume.
+        but: u32,
+    },
+    /// A broker is restarted on a snapshot of another one's volume, and on its own at the end.
+    ConfuseVolumes {
+        /// The broker.
+        node: u32,
+        /// The other one.
+        of: u32,
+    },
+    /// Snapshots of brokers run on other machines, with the addresses of those in `--peers`.
+    Clone {
         /// The broker; all if there is none.
         node: Option<u32>,
     },
@@ -275,7 +304,13 @@ impl Fault {
             Self::RemoveCopies { .. } => "fewer copies",
             Self::ExportOutage => "export outage",
             Self::ForgetExporter { .. } => "forgotten exporter",
-            Self::UnmountShare { .. } => "unmounted share",
+            Self::UnmountShare { instead: WrongShare::Empty, .. } => "unmounted share",
+            Self::UnmountShare { instead: WrongShare::Foreign, .. } => "foreign share",
+            Self::UnmountShare { instead: WrongShare::Hanging, .. } => "hanging share",
+            Self::ForgetVolume { .. } => "forgotten volume",
+            Self::ForgetVolumes { .. } => "forgotten volumes",
+            Self::ConfuseVolumes { .. } => "wrong volume",
+            Self::Clone { .. } => "clone",
             Self::Backup => "backup",
             Self::CutLeaders { .. } => "cut between leaders",
         }
@@ -294,7 +329,22 @@ impl Fault {
         )
     }
 
-    /// Whether it is an operator's mistake, which the brokers may report.
+    /// Whether it is ordinary operation, in which no guard may raise an alarm or refuse a start.
+    #[must_use]
+    pub fn is_routine(&self) -> bool {
+        matches!(
+            self,
+            Self::SlowDisk { .. }
+                | Self::Kill { .. }
+                | Self::PowerLoss { .. }
+                | Self::Blackout
+                | Self::RollingRestart
+                | Self::Rebalance
+                | Self::Backup
+        )
+    }
+
+    /// Whether it is an operator's mistake with a setting or a store, which the brokers may report.
     #[must_use]
     pub fn is_mistake(&self) -> bool {
         matches!(self, Self::ForgetExporter { .. } | Self::UnmountShare { .. })
@@ -307,6 +357,7 @@ impl Fault {
             Self::FlipBit { node }
             | Self::Wipe { node }
             | Self::Rollback { node }
+            | Self::ForgetVolume { node }
             | Self::DamageView { node } => Some(*node),
             _ => None,
         }
@@ -330,11 +381,16 @@ impl Fault {
             | Self::DamageView { node }
             | Self::FailView { node, .. }
             | Self::RemoveBroker { node }
+            | Self::ForgetVolume { node }
+            | Self::ForgetVolumes { but: node }
             | Self::ClockJump { node, .. }
             | Self::ClockDrift { node, .. } => vec![*node],
             Self::CutOneWay { from, to, .. } | Self::SlowLink { from, to, .. } => vec![*from, *to],
             Self::Cut { one, other, .. } | Self::Reset { one, other } => vec![*one, *other],
-            Self::ForgetExporter { node } | Self::UnmountShare { node } => Vec::from_iter(*node),
+            Self::ConfuseVolumes { node, of } => vec![*node, *of],
+            Self::ForgetExporter { node }
+            | Self::UnmountShare { node, .. }
+            | Self::Clone { node } => Vec::from_iter(*node),
             Self::Blackout
             | Self::BadNetwork { .. }
             | Self::RollingRestart

@@ -32,8 +32,10 @@ struct Known {
     damaged: BTreeSet<NodeId>,
     /// Why nodes could not start, the last time.
     refusals: BTreeMap<NodeId, String>,
-    /// Replicas whose state did not fit their log. Their restart hides that from the checkers.
-    failed_replays: Vec<Violation>,
+    /// The first start that was refused.
+    first_refusal: Option<String>,
+    /// What a restart hides from the checkers, such as a replica whose state did not fit its log.
+    violations: Vec<Violation>,
     /// The deadlines of management requests without a response.
     open_requests: Vec<Instant>,
 }
@@ -62,9 +64,18 @@ impl Outages {
         known.refusals.iter().map(|(node, why)| format!("{node:?} cannot start: {why}")).collect()
     }
 
-    /// The replicas that had to be restarted because their state did not fit their log.
-    pub(crate) fn failed_replays(&self) -> Vec<Violation> {
-        self.0.borrow().failed_replays.clone()
+    /// The first start that was refused, with the reason.
+    pub(crate) fn first_refusal(&self) -> Option<String> {
+        self.0.borrow().first_refusal.clone()
+    }
+
+    pub(super) fn note(&self, violation: Violation) {
+        self.0.borrow_mut().violations.push(violation);
+    }
+
+    /// The violations that the operator has seen.
+    pub(crate) fn violations(&self) -> Vec<Violation> {
+        self.0.borrow().violations.clone()
     }
 
     /// Awaits a management request. If the end of the fault phase drops it, a broker may still carry it out.
@@ -143,6 +154,7 @@ impl Operator {
     fn refused(&self, node: NodeId, reason: String) {
         self.outages.keep_down(node, Instant::now() + RETRY_AFTER);
         let mut known = self.outages.0.borrow_mut();
+        known.first_refusal.get_or_insert_with(|| format!("{node:?} cannot start: {reason}"));
         if known.damaged.contains(&node) {
             drop(known);
             self.cluster.wipe(node);
@@ -176,7 +188,7 @@ impl Operator {
             && !known.damaged.contains(&node)
         {
             let what = format!("{node:?} has stopped: {reason}");
-            known.failed_replays.push(Violation { checker: "replica state is replay", what });
+            known.violations.push(Violation { checker: "replica state is replay", what });
         }
     }
 }

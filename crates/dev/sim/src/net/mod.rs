@@ -15,6 +15,7 @@ mod wire;
 
 pub use link::{Cut, Link};
 
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 use std::task::{Poll, Waker};
@@ -43,6 +44,8 @@ pub(super) struct Shared {
     /// The agenda has something earlier than before.
     earlier: Notify,
     traffic: Mutex<Traffic>,
+    /// Who has dialled whom.
+    dials: Mutex<BTreeSet<(u32, u32)>>,
 }
 
 /// What all hosts have sent since the simulation began.
@@ -67,7 +70,13 @@ const WINDOW_BYTES: usize = 4 * 1024 * 1024;
 impl SimNetwork {
     pub(crate) fn new(seeds: Seeds, trace: Arc<Trace>) -> Self {
         let wire = Mutex::new(Wire::new(seeds, trace.clone()));
-        Self(Arc::new(Shared { trace, wire, earlier: Notify::new(), traffic: Mutex::default() }))
+        Self(Arc::new(Shared {
+            trace,
+            wire,
+            earlier: Notify::new(),
+            traffic: Mutex::default(),
+            dials: Mutex::default(),
+        }))
     }
 
     /// Carries out the agenda, for as long as the simulation runs.
@@ -165,6 +174,11 @@ impl SimNetwork {
         self.0.wire.lock().latency(from, to)
     }
 
+    /// The pairs of hosts of which the first has dialled the second.
+    pub(crate) fn dials(&self) -> BTreeSet<(u32, u32)> {
+        self.0.dials.lock().clone()
+    }
+
     /// The host that an address belongs to.
     fn host_of(&self, address: &str) -> Option<u32> {
         let name = address.rsplit_once(':').map_or(address, |(name, _)| name);
@@ -172,6 +186,7 @@ impl SimNetwork {
     }
 
     fn dial(&self, from: u32, to: u32, address: &str) -> Dial {
+        self.0.dials.lock().insert((from, to));
         self.0.wire.lock().dial(from, to, address)
     }
 

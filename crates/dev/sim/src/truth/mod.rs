@@ -27,8 +27,11 @@ pub(crate) const VIEWS: &str = "views are complete";
 /// The invariant of `exports`.
 pub(crate) const EXPORTS: &str = "exports are complete";
 
-/// The invariant of `guards`.
+/// An invariant of `guards`.
 pub(crate) const GUARDS: &str = "guards are quiet without a mistake";
+
+/// The other one.
+pub(crate) const MISTAKES: &str = "a mistake stays on its node";
 
 /// The invariant of `keys`.
 pub(crate) const KEYS: &str = "no key is issued twice across incarnations";
