@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 use skep_env::{Disk, replace_file};
 
 use super::read_json;
-use crate::{ClusterConfig, FinishedChange, Recovery, SharedSettings};
+use crate::cluster_config::{ClusterConfig, FinishedChange, SharedSettings};
+use crate::recovery::Recovery;
 
 /// The file of a [`StandaloneConfig`].
 pub const RECOVERY_FILE: &str = "recovery.json";
