@@ -57,6 +57,8 @@ pub(crate) enum NodeRequest {
     Retention,
     /// For the coordinator; returns nothing. Earlier releases refuse it.
     ChangeSettings(SettingsChange),
+    /// For the coordinator; returns the version of the configuration. Earlier releases refuse it.
+    ConfigVersion,
     /// For any broker; returns the ids of its backup store, or null if they are unknown. Earlier releases refuse it.
     BackupStore,
     /// For any broker; returns its `BrokerReport`.

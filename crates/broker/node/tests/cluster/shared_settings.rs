@@ -320,7 +320,7 @@ async fn an_empty_mount_point_is_noticed_at_the_first_start_after_a_restore() {
         fs::remove_dir_all(cluster.path("documents")).unwrap();
         fs::create_dir(cluster.path("documents")).unwrap();
         let (env, peers) = (Environment::system(), cluster.peers.clone());
-        let store = FolderStore::new(env.disk.clone(), &cluster.path("share"));
+        let store = FolderStore::new(env.disk.clone(), cluster.path("share"));
         for id in 0..size {
             let data_dir = cluster.path(&id.to_string());
             fs::remove_dir_all(&data_dir).unwrap();

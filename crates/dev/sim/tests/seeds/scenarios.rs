@@ -291,3 +291,8 @@ fn damage_while_two_replicas_catch_up_loses_no_history() {
 fn a_view_restarts_soon_after_a_failed_write() {
     holds("a-write-of-the-only-complete-view-fails-once");
 }
+
+#[test]
+fn an_outdated_configuration_marks_no_empty_mount_point() {
+    holds("a-rolled-back-broker-has-an-empty-mount-point");
+}

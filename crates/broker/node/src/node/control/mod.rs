@@ -302,6 +302,10 @@ impl NodeState {
                 let changed = self.change_settings(&change).await;
                 encode(&changed.map_err(|refusal| RpcError::refused(refusal.reason))?)
             }
+            NodeRequest::ConfigVersion => {
+                let config = self.config_to_change();
+                encode(&config.map_err(|refusal| RpcError::refused(refusal.reason))?.version)
+            }
             NodeRequest::BackupStore => encode(&self.settings.backup_store_ids()),
             NodeRequest::Portrait => encode(&self.report()),
             NodeRequest::Status { partition } => encode(&self.group_status(partition)?),

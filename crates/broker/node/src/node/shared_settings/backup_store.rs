@@ -76,14 +76,17 @@ impl Watcher {
         let Some(id) = recorded else {
             self.findings.set_backup_store(None, None);
             let Some(own) = &self.own.backups else { return Ok(()) };
-            let to = own.ids(self.random.next_u64())?.pop();
-            self.record(config, SettingsChange::BackupStore { from: None, to }).await;
+            if let Some(mut ids) = self.ids_of(own, config).await? {
+                self.record(config, SettingsChange::BackupStore { from: None, to: ids.pop() })
+                    .await;
+            }
             return Ok(());
         };
         let (ids, reason) = match &self.own.backups {
-            None => {
-                (Vec::new(), "this broker has no backup store, but the cluster has one".to_owned())
-            }
+            None => (
+                Some(Vec::new()),
+                "this broker has no backup store, but the cluster has one".to_owned(),
+            ),
             Some(own) => {
                 let path = own.name();
                 let is_known = config.settings.backup_folders.contains_key(&path);
@@ -97,7 +100,7 @@ impl Watcher {
                 let cluster = if id.contains("://") { &id } else { "another folder" };
                 let reason =
                     format!("this broker's backup store is {path}, but the cluster's is {cluster}");
-                (own.ids(self.random.next_u64())?, reason)
+                (self.ids_of(own, config).await?, reason)
             }
         };
         let reason = format!(
@@ -106,13 +109,26 @@ impl Watcher {
         );
         // A single broker adopts its store at once, and one without replicas needs none.
         let matters = config.brokers.len() > 1
-            && (!ids.is_empty() || config.partitions_of(node).next().is_some());
+            && (self.own.backups.is_some() || config.partitions_of(node).next().is_some());
         let mismatch = matters.then(|| Mismatch { id: Some(id.clone()), reason });
-        self.findings.set_backup_store(Some(ids.clone()), mismatch);
-        if let Some(to) = self.poll(config, node, ids).await {
+        self.findings.set_backup_store(ids.clone(), mismatch);
+        if let Some(ids) = ids
+            && let Some(to) = self.poll(config, node, ids).await
+        {
             self.record(config, SettingsChange::BackupStore { from: Some(id), to }).await;
         }
         Ok(())
+    }
+
+    /// The ids of this broker's store, which gets a marker if it has none. `None` unless the configuration is the newest:
+    /// an older one may not show that the folder is an empty mount point.
+    async fn ids_of(
+        &self,
+        own: &OwnBackupStore,
+        config: &ClusterConfig,
+    ) -> io::Result<Option<Vec<String>>> {
+        let is_newest = self.newest_version().await == Some(config.version);
+        is_newest.then(|| own.ids(self.random.next_u64())).transpose()
     }
 
     /// Asks all other brokers for their stores, and returns the one that they agree on with this broker.

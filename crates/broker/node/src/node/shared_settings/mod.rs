@@ -149,6 +149,18 @@ impl Watcher {
         self.node.upgrade().is_some_and(|it| it.features.effective() >= FeatureLevel::V5)
     }
 
+    /// The version of the coordinator's configuration, if there is a coordinator.
+    async fn newest_version(&self) -> Option<u64> {
+        let node = self.node.upgrade()?;
+        if let Ok(config) = node.config_to_change() {
+            return Some(config.version);
+        }
+        let cluster = node.cluster.clone()?;
+        drop(node);
+        let leader = cluster.view.leader(METADATA_PARTITION)?;
+        call(&cluster, leader, &NodeRequest::ConfigVersion, SETTINGS_TIMEOUT).await.ok()
+    }
+
     /// Sends a change to the coordinator, if it has an effect. After a failure, the next comparison repeats it.
     async fn record(&self, config: &ClusterConfig, change: SettingsChange) -> Option<()> {
         config.with_settings(&change).filter(|_| self.may_record())?;
