@@ -103,7 +103,9 @@ impl NodeState {
         let members = config.members(partition);
         let is_away = |id: &u32| self.layout.node_id != Some(*id) && !cluster.is_linked(*id);
         let away: Vec<u32> = members.iter().map(|member| member.node).filter(is_away).collect();
-        let is_empty = self.registry.get(partition).is_some() && self.awaits_recovery(partition);
+        // Nothing is known about the data of a replica that starts or stops.
+        let raft = self.registry.get(partition).and_then(|member| member.raft());
+        let is_empty = raft.is_some_and(|raft| !raft.may_vote());
         let mut text = format!("partition {partition} has no leader");
         if is_empty {
             text += ", and this broker's replica has no complete data and does not vote";

@@ -296,3 +296,8 @@ fn a_view_restarts_soon_after_a_failed_write() {
 fn an_outdated_configuration_marks_no_empty_mount_point() {
     holds("a-rolled-back-broker-has-an-empty-mount-point");
 }
+
+#[test]
+fn a_planned_restart_reports_no_loss_of_data() {
+    holds("a-replica-is-asked-for-outages-while-it-restarts");
+}
