@@ -315,6 +315,7 @@ async fn an_empty_mount_point_is_noticed_at_the_first_start_after_a_restore() {
     for size in [1, 3] {
         let mut cluster = Cluster::start(size, DOCUMENTS).await;
         cluster.upload("a").unwrap();
+        cluster.until_recorded(|it| it.backup_store.is_some()).await;
         cluster.back_up(1).await;
         cluster.stop().await;
         fs::remove_dir_all(cluster.path("documents")).unwrap();
