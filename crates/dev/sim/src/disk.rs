@@ -137,6 +137,13 @@ impl SimDisk {
         state.image.flip_bit(&path, offset, bit).then_some((path, offset))
     }
 
+    /// Deletes a file durably, as an operator does.
+    pub(crate) fn remove(&self, path: &Path) -> io::Result<()> {
+        let image = &self.0.state.lock().image;
+        image.remove(path)?;
+        path.parent().map_or(Ok(()), |folder| image.sync_dir(folder))
+    }
+
     /// What the disk holds now, as a disk of its own: for looking into it.
     pub fn copy(&self) -> MemoryDisk {
         self.0.state.lock().image.fork()

@@ -10,7 +10,7 @@ use skep_protocol::{PartitionId, Record};
 use skep_random::Chance;
 use tokio::time::{Instant, sleep};
 
-use super::{Disaster, Membership, STEP_MAX, agree_on_incarnation, snapshots};
+use super::{Disaster, Membership, STEP_MAX, agree_on_incarnation, snapshots, writer};
 use crate::check::Violation;
 use crate::cluster::{NodeId, SimCluster};
 use crate::evidence::Recorder;
@@ -92,6 +92,7 @@ pub(super) async fn run(
     run.recorder.0.lock().keep_known_to(&intact);
     run.sink
         .begin_incarnation(before.keys().copied().filter(|it| claims(*it, "POSSIBLE")).collect());
+    writer::hand_over(cluster, &stays)?;
     force(run, members, &stays, &wanted, chance).await?;
     sleep(COOL_DOWN).await;
 

@@ -8,6 +8,7 @@
 mod lost_quorum;
 mod replacement;
 mod snapshots;
+mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

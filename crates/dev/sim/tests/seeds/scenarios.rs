@@ -301,3 +301,8 @@ fn an_outdated_configuration_marks_no_empty_mount_point() {
 fn a_planned_restart_reports_no_loss_of_data() {
     holds("a-replica-is-asked-for-outages-while-it-restarts");
 }
+
+#[test]
+fn a_survivor_writes_backups_once_the_token_of_the_lost_brokers_is_deleted() {
+    holds("the-lost-majority-has-replaced-the-backup-token");
+}
