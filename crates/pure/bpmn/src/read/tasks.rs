@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_xml::{Report, shorten};
+use skep_xml::{Report, ZEEBE, shorten};
 
 use crate::limits::{CONTENT_BYTES_MAX, HEADERS_BYTES_MAX};
 use crate::model::{
@@ -140,6 +140,12 @@ pub(crate) fn headers(report: &mut Report, extensions: &Extensions<'_>) -> Heade
     holder.map(|holder| headers_in(report, holder)).unwrap_or_default()
 }
 
+/// Whether the Modeler writes this header also when its field is left empty.
+fn is_template_field(holder: Node<'_>, key: &str) -> bool {
+    ["resultVariable", "resultExpression", "errorExpression", "retryBackoff"].contains(&key)
+        || holder.ancestors().take(3).any(|it| it.has_attribute((ZEEBE, "modelerTemplate")))
+}
+
 /// Reads the headers in a `zeebe:taskHeaders`. Empty ones are dropped with a warning (rule 25).
 pub(crate) fn headers_in(report: &mut Report, holder: Node<'_>) -> Headers {
     let mut headers: Headers = Vec::new();
@@ -153,6 +159,9 @@ pub(crate) fn headers_in(report: &mut Report, holder: Node<'_>) -> Headers {
         let (Some(key), Some(text)) =
             (key.filter(|key| !key.is_empty()), text.filter(|text| !text.is_empty()))
         else {
+            if key.is_some_and(|key| is_template_field(holder, key)) {
+                continue;
+            }
             let shown = shorten(key.unwrap_or_default());
             report
                 .warn(child, format!("the header `{shown}` has no key or no value and is dropped"));

@@ -3,6 +3,18 @@
 use crate::common::*;
 
 #[test]
+fn an_empty_field_of_a_template_is_no_mistake() {
+    for (template, key) in [("", "resultVariable"), (r#"z:modelerTemplate="shop""#, "note")] {
+        let headers = format!(
+            r#"<z:taskDefinition type="work"/><z:taskHeaders><z:header key="{key}"/></z:taskHeaders>"#
+        );
+        let task =
+            format!(r#"<serviceTask id="it" {template}>{}</serviceTask>"#, extensions(&headers));
+        assert_eq!(accepted(&doing(&task)).warnings.len(), 0, "{key}");
+    }
+}
+
+#[test]
 fn a_header_without_key_or_value_is_dropped() {
     let xml = doing(&format!(
         r#"<serviceTask id="it">{}</serviceTask>"#,
