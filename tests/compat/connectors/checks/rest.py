@@ -8,6 +8,7 @@ from support.expect import DEADLINE, contains, equal
 from werkzeug import Response
 
 BYTES = bytes(range(256)) * 20
+LATIN_XML = '<?xml version="1.0" encoding="ISO-8859-1"?><a>ü</a>'
 
 
 def sent(world, body, media_type=None, variables=None, **settings):
@@ -63,6 +64,7 @@ def check_response_bodies(world):
         (Response(status=204), None),
         (Response("<a/>", content_type="text/xml"), "<a/>"),
         (Response(b"\xfc", content_type="text/plain; charset=ISO-8859-1"), "ü"),
+        (Response(LATIN_XML.encode("latin-1"), content_type="text/xml"), LATIN_XML),
         (Response("{broken", content_type="application/json"), "{broken"),
         (Response(iter([b"[1,", b"2]"]), content_type="application/hal+json"), [1, 2]),
     ]:

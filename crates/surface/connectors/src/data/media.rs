@@ -41,9 +41,16 @@ impl<'a> Decoded<'a> {
     }
 }
 
-/// Decodes text by its byte order mark, else by this charset, else as UTF-8.
+/// Decodes text by its byte order mark, else by this charset, else by its XML declaration, else as UTF-8.
 pub(crate) fn decode<'a>(bytes: &'a [u8], charset: &str) -> Decoded<'a> {
     let label = charset.trim().trim_matches('"');
+    let is_xml = [&b"<?xml"[..], b"<\0?\0", b"\0<\0?"].iter().any(|it| bytes.starts_with(it));
+    if label.is_empty()
+        && is_xml
+        && let Ok(text) = skep_text::xml(bytes)
+    {
+        return Decoded { text, is_lossy: false };
+    }
     let zeros = |offset| bytes.iter().skip(offset).step_by(2).filter(|it| **it == 0).count();
     let encoding = match encoding_rs::Encoding::for_label(label.as_bytes()) {
         // Without a mark, RFC 2781 has big-endian and Windows little-endian. ASCII has its zero in the high byte.
@@ -290,6 +297,25 @@ mod tests {
             (b"abc", "iso-2022-kr", None),
         ] {
             assert_eq!(decode(bytes, charset).exact().as_deref(), expected, "{bytes:?} {charset}");
+        }
+    }
+
+    #[test]
+    fn xml_declares_its_encoding_unless_a_charset_is_given() {
+        for (declared, content, charset, expected) in [
+            ("ISO-8859-1", &b"\xf6"[..], "", Some('ö')),
+            ("windows-1251", b"\xf6", "", Some('ц')),
+            ("windows-1251", b"\xf6", "latin1", Some('ö')),
+            // Libraries declare these for text that is then sent as UTF-8.
+            ("utf-16", b"\xc3\xb6", "", Some('ö')),
+            ("ISO-8859-1", b"\xc3\xb6", "", Some('ö')),
+            ("UTF-8", b"\xf6", "", None),
+            ("unknown", b"\xf6", "", None),
+        ] {
+            let head = format!("<?xml version='1.0' encoding='{declared}'?><a>");
+            let bytes = [head.as_bytes(), content].concat();
+            let text = decode(&bytes, charset).exact().map(Cow::into_owned);
+            assert_eq!(text, expected.map(|it| format!("{head}{it}")), "{declared} {charset}");
         }
     }
 
