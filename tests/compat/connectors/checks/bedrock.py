@@ -89,6 +89,20 @@ def check_signed_conversation_with_tools_and_documents(world):
         verify_signature(f"{model.url}/model/{MODEL_ID.replace(':', '%3A')}/converse", received)
 
 
+def check_a_conversation_with_tool_calls_continues_without_tools(world):
+    reasoning = {"reasoningContent": {"reasoningText": {"text": "Hm", "signature": "s"}}}
+    use = {"toolUse": {"toolUseId": "id-add", "name": "add", "input": BOTH[0].arguments}}
+    turns = response([reasoning, {"text": ""}, use], "tool_use"), response([{"text": "5"}], "end_turn")
+    model = Bedrock(world.httpbin, *turns)
+    first = model.sub_process(ADD, **{"data.response.includeAgentContext": True})
+    world.skep.run(first, model.task(**{"data.context": "=agent.context"})).completed()
+    _, with_tools, without = model.validated()
+    equal(with_tools["messages"][1]["content"], [reasoning, use])
+    kinds = {kind for it in without["messages"] for block in it["content"] for kind in block}
+    equal((kinds, "toolConfig" in without), ({"text", "reasoningContent"}, False))
+    equal(without["messages"][2]["content"], [{"text": 'Result of tool call "id-add": 5'}])
+
+
 def check_api_key_and_json_response(world):
     key = {"type": "apiKey", "apiKey": "{{secrets.TOKEN}}"}
     model = Bedrock(world.httpbin, response([{"text": '{"n": 1}'}], "end_turn"), authentication=key)

@@ -11,6 +11,13 @@ use crate::outbound::agent::settings::Format;
 pub(super) fn encode(prompt: &Prompt<'_>) -> Value {
     let (parameters, mut documents) = (&prompt.provider.parameters, 0);
     let mut messages = alternating(prompt, |message, parts| blocks(message, parts, &mut documents));
+    for content in messages.iter_mut().filter_map(|it| it["content"].as_array_mut()) {
+        // Bedrock sends blank text beside reasoning, and rejects it in a request.
+        content.retain(|it| it["text"].as_str().is_none_or(|text| !text.trim().is_empty()));
+        if prompt.tools.is_empty() {
+            content.iter_mut().for_each(describe_tool_use);
+        }
+    }
     if let Some(content) = messages.last_mut().and_then(|it| it["content"].as_array_mut())
         && parameters.caches_prompt
     {
@@ -38,6 +45,19 @@ pub(super) fn encode(prompt: &Prompt<'_>) -> Value {
         "toolConfig": (!prompt.tools.is_empty()).then(|| json!({"tools": tools.collect::<Value>()})),
         "outputConfig": output,
     }))
+}
+
+/// Turns a tool call or its result into text. Bedrock rejects both in a request that offers no tools.
+fn describe_tool_use(block: &mut Value) {
+    let text = if let Some(call) = block.get("toolUse") {
+        format!("Tool call {} to {} with {}", call["toolUseId"], call["name"], call["input"])
+    } else if let Some(result) = block.get("toolResult") {
+        let content = result["content"][0]["text"].as_str().unwrap_or_default();
+        format!("Result of tool call {}: {content}", result["toolUseId"])
+    } else {
+        return;
+    };
+    *block = json!({"text": text});
 }
 
 /// `documents` counts those of the request, whose names have to be distinct and plain.
