@@ -60,6 +60,20 @@ def check_a_secret_in_a_result_is_rejected(world):
     assert "tok3n" not in str(instance.variables())
 
 
+def check_a_result_may_repeat_a_secret_that_is_no_credential(world):
+    url = world.mcp.url("mcp")
+    (world.secrets / "MCP_ORIGIN").write_text(origin := url.removesuffix("/mcp"))
+    login = bpmn.authentication("bearer", token="{{secrets.TOKEN}}")
+    for name, is_rejected in [(origin, False), (TOKEN, True)]:
+        operation = {"promptName": "greet", "promptArguments": {"name": name}}
+        url = "{{secrets.MCP_ORIGIN}}/mcp"
+        instance = standalone(world, url, "prompts/get", login, **operation)
+        if is_rejected:
+            contains(instance.incident(), "SECRET_IN_RESULT")
+        else:
+            equal(instance.result()["messages"][0]["content"]["text"], f"Greet {origin}")
+
+
 def check_a_tool_that_may_have_run_is_called_again_only_by_an_operator(world):
     check = bpmn.unique()
     mode = {"type": "standalone"} | prefixed("operation", type="tools/call", toolName="hang")

@@ -5,23 +5,23 @@ use std::collections::BTreeSet;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use super::credentials::{Uses, is_address, is_credential_name};
 use crate::failure::Failure;
 use crate::limits::SECRET_DISTINCT_BYTES;
 
 const MASK: &str = "***";
-
-/// Inputs that are no credentials, although a secret may provide them.
-const IDENTIFIERS: [&str; 5] = ["clientId", "organizationId", "projectId", "region", "model"];
 
 /// The secrets of one job or webhook request.
 #[derive(Clone, Default)]
 pub(crate) struct Mask {
     /// Also in base64, and in lower case, as a host name or header name has them.
     values: BTreeSet<String>,
-    /// Those of them that a result may have.
-    identifiers: BTreeSet<String>,
+    /// Those of them that a result must not have.
+    credentials: BTreeSet<String>,
+    /// The secrets of the input, as they are.
+    secrets: BTreeSet<String>,
 }
 
 /// The bytes at the start of `text` that spell a character: percent-encoded, escaped for JSON or HTML, or plain.
@@ -62,31 +62,71 @@ fn length_at(secret: &str, text: &[u8]) -> Option<usize> {
     escaped.or_else(|| text.starts_with(secret.as_bytes()).then_some(secret.len()))
 }
 
+/// A secret in the forms that the mask looks for.
+fn forms(secret: &str) -> Vec<String> {
+    match secret.trim() {
+        "" => Vec::new(),
+        short if short.len() < SECRET_DISTINCT_BYTES => vec![short.to_owned()],
+        long => vec![long.to_owned(), long.to_lowercase(), BASE64_STANDARD.encode(long)],
+    }
+}
+
 impl Mask {
-    pub(crate) fn add(&mut self, secret: &str) {
-        let secret = secret.trim();
-        if secret.len() >= SECRET_DISTINCT_BYTES {
-            self.values.extend([secret.to_lowercase(), BASE64_STANDARD.encode(secret)]);
-        }
-        self.values.extend(Some(secret.to_owned()).filter(|it| !it.is_empty()));
+    fn of(values: impl IntoIterator<Item = String>) -> Self {
+        Self { values: values.into_iter().collect(), ..Self::default() }
     }
 
-    /// Notes which secrets in a job's input are only names.
-    pub(crate) fn note_identifiers(&mut self, input: &Value) {
-        let Some(members) = input.as_object().filter(|_| !self.is_empty()) else { return };
-        let text = |name: &str| input[name].as_str().map(str::trim);
+    /// Adds a credential.
+    pub(crate) fn add(&mut self, credential: &str) {
+        self.values.extend(forms(credential));
+        self.credentials.extend(forms(credential));
+    }
+
+    /// Adds a secret of the input. Unless its name is that of a credential, [`Self::find_credentials`] decides.
+    pub(super) fn add_named(&mut self, name: &str, secret: &str) {
+        self.values.extend(forms(secret));
+        self.secrets.insert(secret.trim().to_owned());
+        if is_credential_name(name) {
+            self.add(secret);
+        }
+    }
+
+    /// Finds the secrets that a job's input uses as credentials.
+    pub(crate) fn find_credentials(&mut self, input: &Value) {
+        if self.is_empty() {
+            return;
+        }
+        let uses = Uses::of(input);
         // Without a secret password, the user name is an API key.
-        let password = text("password").filter(|it| self.values.contains(*it));
-        let username = text("username").filter(|name| password.is_some_and(|it| it != *name));
-        let mut names = Self::default();
-        IDENTIFIERS.into_iter().filter_map(text).chain(username).for_each(|it| names.add(it));
-        self.identifiers.extend(names.values);
-        members.values().for_each(|it| self.note_identifiers(it));
+        let is_key = |(name, password): &&(String, String)| {
+            name == password || self.text(password) == *password
+        };
+        let keys = uses.logins.iter().filter(is_key).map(|it| &it.0);
+        let credentials: Vec<_> = uses.credentials.iter().chain(keys).collect();
+        for secret in self.secrets.clone() {
+            let own = Self::of([secret.clone()].into_iter().filter(|it| !it.is_empty()));
+            let has = |text: &String| own.text(text) != *text;
+            // A secret may be a whole URL, or all headers. Process data must not select a part of it, because the mask
+            // would then confirm guesses.
+            let parts = Uses::of(&json!({"url": secret, "headers": secret}));
+            let is_only_login = !uses.has_login
+                && (uses.undecided.iter().any(has)
+                    || (uses.called.iter().any(has)
+                        && parts.undecided.iter().any(|it| it.len() >= SECRET_DISTINCT_BYTES)));
+            if credentials.iter().copied().any(has)
+                || !parts.credentials.is_empty()
+                || is_only_login
+                || (uses.system_prompts.iter().any(has) && !is_address(&secret))
+            {
+                self.add(&secret);
+            }
+            parts.credentials.iter().for_each(|it| self.add(it));
+        }
     }
 
     pub(crate) fn has_credential(&self, value: &Value) -> bool {
-        let credentials = Self { values: &self.values - &self.identifiers, ..Self::default() };
-        !credentials.is_empty() && credentials.value(value.clone()) != *value
+        !self.credentials.is_empty()
+            && Self::of(self.credentials.clone()).value(value.clone()) != *value
     }
 
     /// Fails if a value that would be stored has a credential. `subject` names it.
@@ -95,8 +135,8 @@ impl Mask {
             return Ok(());
         }
         let message = format!(
-            "{subject} contains a secret of this task, so it is not stored; pass secrets only as credentials, and \
-             write other values into the model"
+            "{subject} contains a secret that this task uses as a credential, so it is not stored; do not let the \
+             endpoint repeat it, or write a value that is no credential into the model"
         );
         Err(Failure::permanent("SECRET_IN_RESULT", message))
     }
@@ -106,6 +146,7 @@ impl Mask {
         let encoded = BASE64_STANDARD.encode(text);
         if self.text(text) != text {
             self.values.insert(encoded.clone());
+            self.credentials.insert(encoded.clone());
         }
         encoded
     }

@@ -1,11 +1,13 @@
 //! The stores that connectors read, the substitution of placeholders, and the masking of secrets.
 
+mod credentials;
 mod grants;
 mod mask;
 mod resolved;
 #[cfg(test)]
 mod tests;
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::PathBuf;
@@ -81,6 +83,19 @@ fn placeholders(text: &str) -> impl Iterator<Item = Placeholder<'_>> {
     all_placeholders(text).filter(|it| !it.is_of_cluster)
 }
 
+/// Whether a text has a word, other than the scheme of an `Authorization` header.
+fn is_prose(text: &str) -> bool {
+    const SCHEMES: [&str; 5] = ["apikey", "basic", "bearer", "bot", "token"];
+    let is_word = |it: &str| {
+        !it.is_empty()
+            && it.chars().all(char::is_alphabetic)
+            && !SCHEMES.iter().any(|scheme| it.eq_ignore_ascii_case(scheme))
+    };
+    // Some scripts have no spaces.
+    text.contains(|it: char| it.is_alphabetic() && !it.is_ascii())
+        || text.split_whitespace().any(|it| is_word(it.trim_end_matches([',', '.', ':', '!', '?'])))
+}
+
 /// Substitutes the secrets of one tenant, and remembers their values.
 pub(crate) struct Substitution<'a> {
     pub(crate) secrets: &'a Secrets,
@@ -116,6 +131,7 @@ impl Substitution<'_> {
         mut is_granted: impl FnMut(&Placeholder<'_>) -> Result<bool, String>,
     ) -> Result<String, String> {
         let (mut result, mut end) = (String::new(), 0);
+        let is_prose = LazyCell::new(|| is_prose(text));
         for placeholder in all_placeholders(text) {
             if !is_granted(&placeholder)? {
                 continue;
@@ -124,15 +140,15 @@ impl Substitution<'_> {
             let store = if is_of_cluster { &self.secrets.cluster } else { &self.secrets.own };
             match store.get(self.tenant, name)? {
                 Some(value) => {
-                    self.mask.add(&value);
+                    self.mask.add_named(name, &value);
                     result += &text[end..range.start];
                     result += &escape(&value);
                     end = range.end;
                 }
-                // As in `https://secrets.example.com`, or `rotate secrets.yaml`.
+                // As in `https://secrets.example.com`, or in a sentence.
                 None if !has_braces
                     && range.len() < text.len()
-                    && name.contains(char::is_lowercase) => {}
+                    && (name.contains(char::is_lowercase) || *is_prose) => {}
                 None => return Err(store.missing(self.tenant, name, "the connectors")),
             }
         }

@@ -19,7 +19,8 @@ impl Mask {
         let ranges: Vec<(Vec<String>, usize, usize)> =
             serde_json::from_str(header).map_err(|_| invalid())?;
         for (path, start, end) in ranges {
-            self.add(text_at(inputs, &path).and_then(|it| it.get(start..end)).ok_or_else(invalid)?);
+            let secret = text_at(inputs, &path).and_then(|it| it.get(start..end));
+            self.add_named("", secret.ok_or_else(invalid)?);
         }
         Ok(())
     }

@@ -82,11 +82,17 @@ fn placeholders_have_two_forms_and_are_replaced_once() {
         Ok(json!("alpha, alpha, {{secrets.A}}"))
     );
     assert_eq!(one("https://secrets.example.com"), Ok(json!("https://secrets.example.com")));
-    assert_eq!(one("rotate secrets.yaml"), Ok(json!("rotate secrets.yaml")));
+    for prose in
+        ["rotate secrets.yaml", "Renew `secrets.C`.", "secrets.C: expired", "更新secrets.C"]
+    {
+        assert_eq!(one(prose), Ok(json!(prose)));
+    }
     let migrated = substituted(&[("x", A)], json!({"x": "{{secrets.OLD}}"}));
     assert!(migrated.unwrap_err().contains("after a migration"));
     assert!(one("{{secrets.red__A}}").unwrap_err().contains("rename the secret, or add the file"));
-    for missing in ["secrets.C", "{{secrets.HOME}}", "{{secrets.E}}"] {
+    for missing in
+        ["secrets.C", "Bearer secrets.C", "/a?key=secrets.C", "{{secrets.HOME}}", "{{secrets.E}}"]
+    {
         assert!(one(missing).unwrap_err().contains("is not available; set SECRET_"), "{missing}");
     }
 }

@@ -126,7 +126,7 @@ impl Executor {
         }
         let (secrets, tenant) = (&self.shared.settings.secrets, &*call.job.tenant_id);
         grants.apply(&mut input, &mut Substitution { secrets, tenant, mask: &mut call.mask })?;
-        call.mask.note_identifiers(&input);
+        call.mask.find_credentials(&input);
         self.connector.resolve(call, Input(input))
     }
 

@@ -150,8 +150,7 @@ mod tests {
     #[test]
     fn a_repeated_credential_is_rejected_and_reasoning_with_one_is_dropped() {
         let mut mask = Mask::default();
-        ["s3cr3t-pin", "support"].iter().for_each(|it| mask.add(it));
-        mask.note_identifiers(&json!({"login": {"username": "support", "password": "s3cr3t-pin"}}));
+        mask.add("s3cr3t-pin");
         let message = |thought: &str, text: &str| {
             let content = json!([
                 {"type": "thinking", "thinking": thought}, {"type": "tool_use", "id": "a", "name": "echo", "input": {"said": [text]}},
@@ -160,10 +159,6 @@ mod tests {
         };
         assert!(message("Hm", "It is s3cr3t-pin.").unwrap_err().is_permanent);
         assert!(message("s3cr3t-pin", "No").unwrap().native.is_none());
-        let mut keyed = Mask::default();
-        keyed.add("api-key-1");
-        keyed.note_identifiers(&json!({"username": "api-key-1", "password": "X"}));
-        assert!(keyed.has_credential(&json!("api-key-1")));
         let named = message("Hm", "unsupported").unwrap();
         assert!(
             named.native.is_some() && named.tool_calls[0].arguments["said"][0] == "unsupported"
