@@ -93,6 +93,7 @@ fn read(resolver: &mut Resolver, cluster_secrets: Secrets) -> Settings {
         allowlist: resolver.get(&CONNECTORS_ALLOW).unwrap_or_default(),
         secrets: secrets.with_cluster(cluster_secrets),
         ca_file,
+        no_proxy: proxy.as_ref().and(resolver.no_proxy.clone()),
         proxy,
         concurrency: resolver.get(&CONNECTORS_CONCURRENCY),
         public_url: public_url.map(|it| it.as_str().to_owned()),

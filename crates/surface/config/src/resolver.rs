@@ -73,6 +73,8 @@ pub(crate) struct Resolver {
     pub(crate) provider_variables: Variables,
     /// The secrets of connectors in the environment.
     pub(crate) connector_secrets: skep_connectors::Secrets,
+    /// The hosts that the environment exempts from a proxy.
+    pub(crate) no_proxy: Option<String>,
     /// The cluster's secrets in the environment.
     pub(crate) secrets: skep_secrets::Secrets,
     /// The host name that the environment gives.
@@ -91,6 +93,9 @@ impl Resolver {
         let (values, invalid, properties, report) = Default::default();
         let provider_variables = Variables::of(environment);
         let connector_secrets = skep_connectors::Secrets::of_environment(environment);
+        let no_proxy = ["no_proxy", "NO_PROXY"]
+            .iter()
+            .find_map(|name| environment.get(*name).filter(|it| !it.is_empty()).cloned());
         let host_name = environment.get(crate::HOST_NAME_VARIABLE).cloned();
         let mut this = Self {
             role,
@@ -99,6 +104,7 @@ impl Resolver {
             properties,
             provider_variables,
             connector_secrets,
+            no_proxy,
             secrets: skep_secrets::Secrets::default(),
             host_name,
             report,

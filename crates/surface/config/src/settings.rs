@@ -447,7 +447,7 @@ declare! {
         /// PEM file with CA certificates of the called hosts, besides the system's
         CONNECTORS_CA_FILE: Option<PathBuf> = both("connectors-ca-file", "FILE");
 
-        /// Forward proxy for the calls; it resolves host names, so it has to restrict their addresses
+        /// Forward proxy for the calls, except to hosts in `NO_PROXY`; it resolves host names, so it has to restrict their addresses
         CONNECTORS_PROXY: Option<String> = both("connectors-proxy", "URL");
 
         /// Concurrent jobs of each connector; one host gets at most half

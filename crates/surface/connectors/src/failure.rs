@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde_json::json;
 use skep_feel::Value;
+use skep_http::Response;
 
 use crate::data::feel::{context, from_json};
 
@@ -40,6 +41,15 @@ impl Failure {
     /// A failure with a code that raises an incident at once.
     pub(crate) fn permanent(code: &str, message: impl Into<String>) -> Self {
         Self { is_permanent: true, ..Self::retryable(code, message) }
+    }
+
+    /// Follows `Retry-After` of the response that has caused it, and waits at a rate limit. 529 is Anthropic's "overloaded".
+    pub(crate) fn paced_by(self, response: &Response) -> Self {
+        Self {
+            retry_after: response.retry_after().unwrap_or(self.retry_after),
+            is_throttled: matches!(response.status.as_u16(), 429 | 529),
+            ..self
+        }
     }
 
     pub(crate) fn value(&self) -> Value {

@@ -32,7 +32,10 @@ def check_reusable_credential(world):
     world.skep.api("POST", "cluster-variables/global", {"name": name, "value": value})
     bound = {"authenticationConfiguration": f"=camunda.vars.env.{name}"}
     world.skep.run(task(REST, method="GET", **bound)).completed()
-    contains(world.skep.call(route.url + "/other", **bound).incident(), "only for its own URL")
+    below, other = world.httpbin.route(), world.other_origin.route()
+    world.skep.call(below.url, **bound).completed()
+    contains(world.skep.call(other.url, **bound).incident(), "host and port of its own URL")
+    equal((below.requests[0].headers["Authorization"], other.requests), ("Bearer abc", []))
     missing = world.skep.call(route.url, authenticationConfiguration="=camunda.vars.env.absent")
     contains(missing.incident(), "'authenticationConfiguration' is null")
     world.skep.call(route.url, authenticationConfiguration="=null").completed()

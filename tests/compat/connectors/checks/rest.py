@@ -59,6 +59,17 @@ def check_request_bodies(world):
     equal(form.to_dict(), {"a": "x &y", "b": "2"})
 
 
+def check_a_null_is_not_sent_as_an_empty_body(world):
+    route = world.httpbin.route()
+    task = bpmn.rest(route.url, "PUT", body='="Amount: " + total')
+    contains(world.skep.run(task, total=5).incident(), "'body' is null")
+    equal(route.requests, [])
+    for body in ["=null", "=if false then 1 else null", '=""', None]:
+        equal(sent(world, body).data, b"")
+    world.skep.run(bpmn.rest(route.url, "POST"), body=None).completed()
+    world.skep.call(route.url, body="=missing").completed()
+
+
 def check_response_bodies(world):
     for response, expected in [
         (Response(status=204), None),

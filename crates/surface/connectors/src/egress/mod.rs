@@ -79,18 +79,11 @@ impl From<skep_http::Error> for Failure {
 }
 
 impl Egress {
-    pub(crate) fn new(
-        allowlist: &Allowlist,
-        ca_file: Option<PathBuf>,
-        proxy: Option<&str>,
-    ) -> Self {
+    pub(crate) fn new(allowlist: &Allowlist, ca_file: Option<PathBuf>, proxies: Proxies) -> Self {
         Self {
             allowlist: Arc::new(allowlist.clone()),
             roots: ca_file.map_or(Roots::System, Roots::SystemAndFile).loaded("", CA_ADVICE),
-            // Not from the environment: a proxy resolves names itself, so the operator has to choose it knowingly.
-            proxies: Proxies::from_variables(|name| {
-                proxy.filter(|_| name == "all_proxy").map(str::to_owned)
-            }),
+            proxies,
             clients: Cache::default(),
         }
     }
@@ -143,10 +136,8 @@ impl Egress {
         if response.status.is_success() {
             return Ok(response);
         }
-        Err(Failure::retryable(
-            "DOWNLOAD_FAILED",
-            format!("{name} responded with {}", response.status),
-        ))
+        let message = format!("{name} responded with {}", response.status);
+        Err(Failure::retryable("DOWNLOAD_FAILED", message).paced_by(&response))
     }
 
     fn client(&self, url: &Url, connection: &Connection) -> Result<Client, Failure> {

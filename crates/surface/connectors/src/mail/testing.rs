@@ -74,13 +74,14 @@ pub(crate) fn settings() -> Settings {
         secrets: Secrets::default(),
         ca_file: None,
         proxy: None,
+        no_proxy: None,
         concurrency: NonZeroU32::MIN,
         public_url: None,
     }
 }
 
 pub(crate) fn egress() -> Egress {
-    Egress::new(&settings().allowlist, None, None)
+    Egress::new(&settings().allowlist, None, skep_http::Proxies::none())
 }
 
 /// The message of a result that has to be a failure.

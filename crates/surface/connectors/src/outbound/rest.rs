@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use http::{HeaderMap, Method, StatusCode, header};
 use serde_json::{Map, Value, json};
 use skep_feel::Value as FeelValue;
-use skep_http::{Request, Response};
+use skep_http::{Endpoint, Request, Response};
 
 use self::return_format::ReturnFormat;
 use super::connector::input::{Input, invalid};
@@ -48,7 +48,7 @@ impl Connector for Rest {
     }
 
     fn reads_model(&self, job: &Job) -> bool {
-        job.variables.get().contains(credential::INPUT)
+        [credential::INPUT, r#""body":null"#].iter().any(|it| job.variables.get().contains(it))
     }
 
     fn check(&self, mappings: &BTreeMap<String, String>) -> Result<(), String> {
@@ -67,10 +67,10 @@ impl Connector for Rest {
         if !input.get(credential::INPUT).is_null() {
             if omits("url") {
                 input.0["url"] = Value::Null;
-            } else if !call.model.is_known() && !credential::has_url(&input)? {
+            } else if !call.model.is_known() && !credential::decides_url(&input)? {
                 return Err(format!(
-                    "the credential in '{}' has no URL, and the connector cannot read the model to see where 'url' comes \
-                     from; add the URL to the credential, or grant the permission READ_PROCESS_DEFINITION",
+                    "the input 'url' is not that of the credential in '{}', and the connector cannot read the model to see \
+                     where it comes from; put the URL into the credential, or grant the permission READ_PROCESS_DEFINITION",
                     credential::INPUT
                 ));
             }
@@ -114,14 +114,19 @@ fn request(input: &Input) -> Result<Request, String> {
     let method = method.parse::<Method>().ok().filter(|it| METHODS.contains(&it.as_str()));
     let method = method
         .ok_or_else(|| invalid("method", "GET, POST, PUT, PATCH, DELETE, HEAD or OPTIONS"))?;
-    let url = input.required("url")?;
-    let url = if input.flag("skipEncoding")? { url } else { encoded(url.trim()) };
-    let mut request = Request::new(method, egress::endpoint("the input 'url'", &url)?);
+    let mut request = Request::new(method, endpoint(input)?);
     request.endpoint.append_query(&media::form(&input.context("queryParameters")?));
     request.headers = media::headers(&input.context("headers")?)?;
     // A model may name a coding that the client cannot decode.
     request.headers.insert(header::ACCEPT_ENCODING, http::HeaderValue::from_static("gzip"));
     Ok(request)
+}
+
+/// The input `url`, as it is called.
+fn endpoint(input: &Input) -> Result<Endpoint, String> {
+    let url = input.required("url")?;
+    let url = if input.flag("skipEncoding")? { url } else { encoded(url.trim()) };
+    egress::endpoint("the input 'url'", &url)
 }
 
 /// Percent-encodes what RFC 3986 forbids and the URL parser lets pass, and a plus in the path. Escapes stay as they are.
@@ -168,10 +173,12 @@ async fn result(
     response: Response,
     format: ReturnFormat,
 ) -> Result<FeelValue, Failure> {
+    let reason = response.status.canonical_reason().unwrap_or_default();
+    let failure = (response.status.as_u16() >= 400)
+        .then(|| Failure::retryable(response.status.as_str(), reason).paced_by(&response));
     let Response { status, headers, body } = response;
     call.job.response.get_or_init(|| body.clone());
-    let reason = status.canonical_reason().unwrap_or_default();
-    if status.as_u16() >= 400 {
+    if let Some(failure) = failure {
         let body = if body.is_empty() {
             FeelValue::Null
         } else {
@@ -181,7 +188,7 @@ async fn result(
         let response = feel::context([("headers", headers), ("body", body)]);
         return Err(Failure {
             variables: Some(feel::context([("response", response)])),
-            ..Failure::retryable(status.as_str(), reason)
+            ..failure
         });
     }
     let mut result = json!({

@@ -136,8 +136,8 @@ fn rejection(response: &Response, body: &Value, cause: String, mask: &Mask) -> F
         ("body", packed::parse(&response.headers, &response.body, mask)),
     ]);
     let variables = Some(feel::context([("response", details)]));
+    let failure = upstream::rejection(failure, response);
     // OpenAI also responds with 429 to an account without credit.
-    let is_throttled =
-        upstream::is_throttled(response) && body["error"]["code"] != "insufficient_quota";
-    Failure { variables, retry_after: upstream::backoff(response), is_throttled, ..failure }
+    let is_throttled = failure.is_throttled && body["error"]["code"] != "insufficient_quota";
+    Failure { variables, is_throttled, ..failure }
 }

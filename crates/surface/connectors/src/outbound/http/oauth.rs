@@ -197,7 +197,7 @@ impl Grant {
                 response.status,
                 mask.text(&cause)
             );
-            return Err(Failure::retryable("OAUTH_FAILED", message));
+            return Err(Failure::retryable("OAUTH_FAILED", message).paced_by(&response));
         };
         let seconds = field("expires_in").and_then(|it| it.parse::<u32>().ok());
         let lifetime = seconds.map_or(TOKEN_LIFETIME_DEFAULT, |it| Duration::from_secs(it.into()));

@@ -6,6 +6,7 @@ use http::StatusCode;
 use skep_http::Response;
 
 use crate::data::feel;
+use crate::failure::Failure;
 use crate::limits::{OVERLOAD_BACKOFF, QUOTE_CHARS_MAX};
 use crate::outbound::connector::input::Input;
 use crate::secrets::Mask;
@@ -16,16 +17,12 @@ pub(crate) fn timeout(input: &Input, path: &str, default: Duration) -> Result<Du
     Ok(given.transpose()?.filter(|it| !it.is_zero()).unwrap_or(default))
 }
 
-/// The least pause before the retry of a rejected request.
-pub(crate) fn backoff(response: &Response) -> Duration {
+/// The failure of a rejected request, with a pause after overload even if the response asks for none.
+pub(crate) fn rejection(failure: Failure, response: &Response) -> Failure {
     let is_overloaded =
         response.status == StatusCode::TOO_MANY_REQUESTS || response.status.is_server_error();
-    response.retry_after().or(is_overloaded.then_some(OVERLOAD_BACKOFF)).unwrap_or_default()
-}
-
-/// Whether a response is that of a rate limit, or Anthropic's "overloaded".
-pub(crate) fn is_throttled(response: &Response) -> bool {
-    matches!(response.status.as_u16(), 429 | 529)
+    let retry_after = if is_overloaded { OVERLOAD_BACKOFF } else { Duration::ZERO };
+    Failure { retry_after, ..failure }.paced_by(response)
 }
 
 /// A status, with its reason phrase if it has one. Anthropic's 529 has none.

@@ -91,11 +91,7 @@ impl Link {
         let status = upstream::status_text(response.status);
         let message = format!("the MCP server responded with {status}: {}", response.text());
         let failure = Failure::retryable(response.status.as_str(), message);
-        self.fail(Failure {
-            retry_after: upstream::backoff(response),
-            is_throttled: upstream::is_throttled(response),
-            ..failure
-        })
+        self.fail(upstream::rejection(failure, response))
     }
 
     pub(super) fn request(&self, method: Method) -> Request {

@@ -20,6 +20,10 @@ pub(super) async fn write(
 ) -> Result<(), Failure> {
     let mut body = input.get("body").clone();
     if body.is_null() {
+        // An empty request may erase what it was meant to change.
+        if !call.model.omits(&call.job.element_id, "body") {
+            call.reject_null(input, "body")?;
+        }
         return Ok(());
     }
     if input.flag("ignoreNullValues")? {

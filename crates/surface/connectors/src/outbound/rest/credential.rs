@@ -2,12 +2,15 @@
 
 use serde_json::Value;
 
+use crate::egress;
 use crate::outbound::connector::input::Input;
 
 pub(super) const INPUT: &str = "authenticationConfiguration";
 
-pub(super) fn has_url(input: &Input) -> Result<bool, String> {
-    Ok(input.context(INPUT)?["url"].as_str().is_some_and(|it| !it.is_empty()))
+/// Whether the call goes to exactly the credential's URL.
+pub(super) fn decides_url(input: &Input) -> Result<bool, String> {
+    let (credential, url) = (Input(input.context(INPUT)?), input.text("url")?);
+    Ok(credential.text("url")?.is_some_and(|own| url.is_none_or(|it| it == own)))
 }
 
 /// Puts the credential's members in place of the inputs `authentication` and `url`.
@@ -28,10 +31,14 @@ pub(super) fn resolve(input: &mut Input) -> Result<(), String> {
         ));
     }
     match (credential.text("url")?, input.text("url")?) {
-        (Some(own), Some(other)) if own != other => {
-            return Err(format!(
-                "the credential in '{INPUT}' is only for its own URL; remove the input 'url'"
-            ));
+        (Some(own), Some(_)) => {
+            let own = egress::endpoint(&format!("the URL in '{INPUT}'"), own.trim())?;
+            if own.url().origin() != super::endpoint(input)?.url().origin() {
+                return Err(format!(
+                    "the credential in '{INPUT}' is only for the scheme, host and port of its own URL; correct the \
+                     input 'url', or choose another credential"
+                ));
+            }
         }
         (Some(own), None) => input.0["url"] = own.into(),
         (None, None) => {
@@ -39,7 +46,7 @@ pub(super) fn resolve(input: &mut Input) -> Result<(), String> {
                 "neither the credential in '{INPUT}' nor the input 'url' has a URL"
             ));
         }
-        (_, Some(_)) => {}
+        (None, Some(_)) => {}
     }
     input.0["authentication"] = credential.get("authentication").clone();
     Ok(())
@@ -60,9 +67,21 @@ mod tests {
     }
 
     #[test]
-    fn a_static_secret_goes_only_to_its_own_url() {
+    fn a_static_secret_goes_only_to_its_own_origin() {
         assert_eq!(resolved("bearer", json!("a"), json!("")), Ok(json!(["bearer", "a"])));
-        assert!(resolved("bearer", json!("a"), json!("b")).unwrap_err().contains("its own URL"));
+        let of_task = |url: &str| resolved("bearer", json!("https://a.test/api"), json!(url));
+        for url in ["https://a.test/api/orders?id=7", "https://A.test:443/other"] {
+            assert_eq!(of_task(url), Ok(json!(["bearer", url])));
+        }
+        for url in [
+            "http://a.test/api",
+            "https://a.test:8443/api",
+            "https://a.test.b.test/api",
+            "https://a.test@b.test/api",
+            r"https:/a.test\@b.test",
+        ] {
+            assert!(of_task(url).unwrap_err().contains("its own URL"), "{url}");
+        }
         let oauth = "oauth-client-credentials-flow";
         assert_eq!(resolved(oauth, Value::Null, json!("b")), Ok(json!([oauth, "b"])));
         assert!(resolved(oauth, Value::Null, Value::Null).unwrap_err().contains("neither"));
