@@ -359,3 +359,19 @@ def check_a_null_is_not_sent_as_an_empty_mail(world: MailWorld) -> None:
     for name in ["subject", "body", "attachments"]:
         instance = world.skep.run(send(account, port, **{name: "=missing"}))
         contains(instance.incident(), f"'data.smtpAction.{name}' is null")
+
+
+def check_a_reusable_credential_has_the_server_and_the_login(world: MailWorld) -> None:
+    skep, account, name = world.skep, world.greenmail.account(), bpmn.unique()
+    value = {"username": account.address, "password": PASSWORD, "imapHost": "localhost"}
+    value |= {"imapPort": account.port, "imapCryptographicProtocol": "NONE"}
+    skep.api("POST", "cluster-variables/global", {"name": name, "value": value})
+    inputs = {"protocol": "imap", "data.imapActionDiscriminator": "listEmailsImap"}
+
+    def run(source: str) -> Instance:
+        return skep.run(bpmn.task(OUTBOUND, emailAccountConfiguration=source, **inputs))
+
+    equal(run(f"=camunda.vars.env.{name}").result(), [])
+    contains(run("=camunda.vars.env.absent").incident(), "'emailAccountConfiguration' is null")
+    unmapped = skep.run(bpmn.task(OUTBOUND, **inputs), emailAccountConfiguration=value)
+    contains(unmapped.incident(), "imapHost is missing")

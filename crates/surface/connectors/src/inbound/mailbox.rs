@@ -9,7 +9,7 @@ use super::listener::properties::Properties;
 use super::listener::{Health, Listener};
 use crate::data::feel;
 use crate::limits::{MAIL_POLL_DEFAULT, MAIL_POLL_MIN};
-use crate::mail::{Account, IMAP, is_same_folder};
+use crate::mail::{Account, CREDENTIAL, IMAP, is_same_folder};
 use crate::secrets::Mask;
 use crate::shared::Shared;
 
@@ -84,6 +84,13 @@ pub(super) struct Settings {
 
 impl Settings {
     pub(super) fn read(properties: &mut Properties<'_>) -> Result<Self, String> {
+        let has = |name| properties.inbound.properties.get(name).is_some_and(|it| !it.is_empty());
+        if has(CREDENTIAL) && !has("data.imapConfig.imapHost") {
+            return Err(format!(
+                "a listener cannot read the reusable credential in {CREDENTIAL}; set the server and the login in \
+                 its own properties, with the password as a secret"
+            ));
+        }
         let mut all = properties.inbound.properties.iter();
         if let Some((name, _)) =
             all.find(|(name, it)| !it.trim().is_empty() && is_unsupported(name))

@@ -1,5 +1,8 @@
 //! A mail server and its credentials, from the inputs of a task or the properties of an event.
 
+/// The setting that binds a reusable credential.
+pub(crate) const CREDENTIAL: &str = "emailAccountConfiguration";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Encryption {
     Implicit,

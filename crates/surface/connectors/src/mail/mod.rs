@@ -12,7 +12,7 @@ pub(crate) mod testing;
 
 use std::time::Duration;
 
-pub(crate) use self::account::{Account, IMAP, SMTP};
+pub(crate) use self::account::{Account, CREDENTIAL, IMAP, SMTP};
 pub(crate) use self::command::Command;
 pub(crate) use self::imap::{Folder, Session, Summary, is_same_folder};
 pub(crate) use self::received::Received;

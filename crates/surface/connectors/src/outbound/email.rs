@@ -2,6 +2,7 @@
 
 mod actions;
 mod compose;
+mod credential;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
@@ -19,7 +20,7 @@ use crate::data::{feel, media};
 use crate::declaration;
 use crate::failure::Failure;
 use crate::limits::MAIL_CONNECTIONS_MAX;
-use crate::mail::{Account, IMAP, SMTP, Session, smtp};
+use crate::mail::{Account, CREDENTIAL, IMAP, SMTP, Session, smtp};
 
 const NO_POP3: &str = "Skep has no POP3; set the input 'protocol' to imap";
 
@@ -53,7 +54,24 @@ fn account(input: &Input) -> Result<(Account, bool), String> {
 #[async_trait]
 impl Connector for Email {
     fn descriptor(&self) -> Descriptor {
-        Descriptor::new(skep_bpmn::connectors::EMAIL, declaration::email::SETTINGS)
+        let plain = Descriptor::new(skep_bpmn::connectors::EMAIL, declaration::email::SETTINGS);
+        Descriptor { variables: &[CREDENTIAL], ..plain }
+    }
+
+    fn resolve(&self, call: &Call<'_>, mut input: Input) -> Result<Input, String> {
+        // A process variable must not choose the server that gets the mail.
+        if call.model.omits(&call.job.element_id, CREDENTIAL) {
+            return Ok(input);
+        }
+        call.reject_null(&input, CREDENTIAL)?;
+        if !call.model.is_known() && !input.get(CREDENTIAL).is_null() {
+            return Err(format!(
+                "the connector cannot read the model to see where '{CREDENTIAL}' comes from; that needs the view, and \
+                 the permission READ_PROCESS_DEFINITION"
+            ));
+        }
+        credential::resolve(&mut input)?;
+        Ok(input)
     }
 
     fn endpoint(&self, input: &Input) -> Option<String> {
