@@ -1,6 +1,9 @@
 //! A received mail as the value that expressions see.
 
+use std::sync::LazyLock;
+
 use html2text::render::TrivialDecorator;
+use regex::Regex;
 use serde_json::{Value, json};
 
 use super::{Summary, mime};
@@ -17,6 +20,30 @@ pub(crate) struct Received {
     files: Vec<File>,
 }
 
+/// Puts `~~` around struck-through text, and spaces around that. An old price would otherwise read as valid, or join the
+/// new one.
+fn mark_struck(html: &str) -> String {
+    static PATTERNS: LazyLock<[(Regex, &str); 3]> = LazyLock::new(|| {
+        [
+            (r"<(s|del|strike)(\s[^<>]*)?>", "$0 ~~"),
+            (r"</(s|del|strike)\s*>", "~~ $0"),
+            (r"(<\w+\s[^<>]*line-through[^<>]*>)([^<]*[^<\s]\s*)</", "$1 ~~$2~~ </"),
+        ]
+        .map(|(pattern, marked)| {
+            (Regex::new(&format!("(?i){pattern}")).expect("a valid pattern"), marked)
+        })
+    });
+    let mark = |html: String, (pattern, marked): &(Regex, &str)| {
+        pattern.replace_all(&html, *marked).into_owned()
+    };
+    // An element that is struck through in both ways gets one pair of marks.
+    PATTERNS
+        .iter()
+        .fold(html.to_owned(), mark)
+        .replace("~~ ~~ </", "~~ </")
+        .replace("> ~~ ~~", "> ~~")
+}
+
 /// The text of HTML, with a line for each table cell; `None` if it is too complex.
 fn text_of(html: &str) -> Option<String> {
     let (tags, lines) = (
@@ -31,6 +58,7 @@ fn text_of(html: &str) -> Option<String> {
         .raw_mode(true)
         .link_footnotes(false)
         .allow_width_overflow();
+    let html = mark_struck(html);
     // No line is wrapped.
     let text = config.string_from_read(html.as_bytes(), html.len() + 1).ok()?;
     Some(text.trim_end().to_owned())
@@ -92,8 +120,22 @@ mod tests {
     use super::*;
 
     #[test]
+    fn struck_text_is_marked_and_stays_apart() {
+        for old in [
+            "<s>20</s>",
+            "<DEL class=a><b>20</b></DEL>",
+            "<strike>20</strike>",
+            "<span style='text-decoration: line-through'>20</span>",
+            "<s style='text-decoration: line-through'>20</s>",
+        ] {
+            let text = text_of(&format!("<p><span>Now</span>{old}15</p>"));
+            assert_eq!(text.as_deref(), Some("Now ~~20~~ 15"), "{old}");
+        }
+    }
+
+    #[test]
     fn html_becomes_text_with_separate_cells() {
-        let html = "<style>p {}</style><p>Gr&uuml;&szlig;e, <b>A</b><a href=x>d</a><s>a</s></p><table><tr><td>2</td><td>15.00</td></tr></table>";
+        let html = "<style>p {}</style><p>Gr&uuml;&szlig;e, <b>A</b><a href=x>d</a><i>a</i></p><table><tr><td>2</td><td>15.00</td></tr></table>";
         assert_eq!(
             text_of(html).unwrap().split_whitespace().collect::<Vec<_>>(),
             ["Grüße,", "Ada", "2", "15.00"]
