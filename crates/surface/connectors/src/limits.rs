@@ -27,6 +27,9 @@ pub(crate) const BODY_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Bytes of a mapped result, as MessagePack. The cluster stores no more.
 pub(crate) const RESULT_BYTES_MAX: usize = 4 * 1024 * 1024;
 
+/// Documents that the expressions of one job or event create. Each costs a durable write.
+pub(crate) const CREATED_DOCUMENTS_MAX: usize = 100;
+
 /// Large responses of one endpoint that are read or processed at once, which bounds their memory.
 pub(crate) const LARGE_BODIES_MAX: usize = 8;
 

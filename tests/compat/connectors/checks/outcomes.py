@@ -68,6 +68,59 @@ def check_backoff(world):
         instance.completed()
 
 
+def check_a_rate_limit_is_awaited_without_a_retry(world):
+    start, minute = 2_000_000_000_000, 60_000
+    limited = reply({}, 429)
+    limited.headers["Retry-After"] = "120"
+    api, issuer, file = (world.httpbin.route(limited, reply({"access_token": "a"})) for _ in "abc")
+    oauth = bpmn.authentication(
+        "oauth-client-credentials-flow",
+        oauthTokenEndpoint=issuer.url,
+        clientId="a",
+        clientSecret="b",
+    )
+    document = {"camunda.document.type": "external", "url": file.url}
+    with Skep(world.workspace, "--virtual-time", allow=[world.httpbin]) as skep:
+        skep.api("PUT", "clock", {"timestamp": start})
+        url = f"{world.httpbin.url}/anything"
+        calls = [skep.call(api.url), skep.call(url, **oauth), skep.call(url, "PUT", body=document)]
+        until("the failures", lambda: all("error" in it.variables() for it in calls))
+        skep.api("PUT", "clock", {"timestamp": start + minute})
+        # A job that was due would be activated before this one.
+        skep.call(url).completed()
+        equal([len(it.requests) for it in [api, issuer, file]], [1, 1, 1])
+        skep.api("PUT", "clock", {"timestamp": start + 3 * minute})
+        for instance in calls:
+            instance.completed()
+
+
+def check_backoff_function(world):
+    route = world.httpbin.route(reply({}, 503), reply({}))
+    retry = 'jobError("busy", {}, job.retries - 1, backoff(3 - job.retries))'
+    expression = f'=if error.code = "503" then {retry} else null'
+    world.skep.call(route.url, errorExpression=expression, retries=2).completed()
+    equal(len(route.requests), 2)
+
+
+def check_documents_from_a_part_of_the_response(world):
+    skep = world.skep
+    files = [{"data": "aGk=", "name": "a.txt"}, {"content": "AP8="}]
+    url = world.httpbin.route(reply({"files": files})).url
+    expression = "={files: for it in body.files return createDocument(it)}"
+    named, unnamed = skep.call(url, resultExpression=expression).completed()["files"]
+    equal([skep.download(it) for it in [named, unnamed]], [b"hi", b"\0\xff"])
+    equal([named["metadata"][it] for it in ["fileName", "contentType"]], ["a.txt", "text/plain"])
+
+    url = world.httpbin.route(reply(files[0], 422)).url
+    expression = '=bpmnError("E", "", {report: createDocument(error.variables.response.body)})'
+    instance = skep.run(bpmn.rest(url, errorExpression=expression), bpmn.error_boundary("E"))
+    equal(skep.download(instance.completed()["report"]), b"hi")
+
+    url = world.httpbin.route(reply({})).url
+    instance = skep.call(url, resultExpression="={file: createDocument(body.missing)}")
+    contains(instance.incident(), "createDocument needs base64 text")
+
+
 def check_timeout_and_refused_connection(world):
     route = world.httpbin.route(held=True)
     equal(world.skep.call(route.url, readTimeoutInSeconds=1).error()["code"], "408")

@@ -30,6 +30,14 @@ def check_start_right_after_the_deployment(world):
     equal([request["headers"].get(it) for it in ["x-event", "cookie"]], ["paid", None])
 
 
+def check_a_document_from_base64_in_the_body(world):
+    skep = world.skep
+    path, _ = skep.listen(resultExpression="={file: createDocument(request.body)}")
+    file = skep.trigger(path, json={"data": "aGk=", "fileName": "a.pdf"}).completed()["file"]
+    equal((skep.download(file), file["metadata"]["contentType"]), (b"hi", "application/pdf"))
+    skep.deliver(path, 422, json={"data": "?"})
+
+
 def check_an_imported_process_listens_from_its_resumption(world):
     skep, path, source = world.skep, bpmn.unique(), {"source": bpmn.unique()}
     xml = bpmn.process(bpmn.webhook(path), process_id=(process_id := bpmn.unique()))

@@ -9,6 +9,7 @@ use skep_rest_model::KnownError;
 use skep_rest_model::documents::DocumentLink;
 
 use super::api::{self, Api, ApiError};
+use crate::data::created::{Created, FUNCTION};
 use crate::data::file::File;
 use crate::data::media::percent_encoded;
 use crate::data::multipart::Multipart;
@@ -37,6 +38,42 @@ pub(crate) async fn upload(
     form.file("file", file);
     let (media_type, body) = form.finish();
     api::parse(&send_as(api, tenant, Method::POST, "/v2/documents", &media_type, body).await?)
+}
+
+/// Uploads all files, and returns their references. After an error none is left.
+pub(crate) async fn upload_all(
+    api: &Api,
+    tenant: &str,
+    files: &[File],
+    metadata: &Value,
+) -> Result<Vec<Value>, ApiError> {
+    let mut references = Vec::new();
+    for file in files {
+        match upload(api, tenant, file, metadata.clone()).await {
+            Ok(reference) => references.push(reference),
+            Err(error) => {
+                delete(api, &references).await;
+                return Err(error);
+            }
+        }
+    }
+    Ok(references)
+}
+
+/// Uploads the files that an expression has passed to `createDocument`.
+pub(crate) async fn create(
+    api: &Api,
+    tenant: &str,
+    created: &Created,
+    metadata: &Value,
+) -> Result<(), ApiError> {
+    let references =
+        upload_all(api, tenant, &created.files(), metadata).await.map_err(|error| {
+            let detail = format!("cannot store a document of {FUNCTION}: {}", error.detail);
+            ApiError { detail, may_have_been_applied: false, ..error }
+        })?;
+    created.set_references(references);
+    Ok(())
 }
 
 /// Deletes documents that nothing refers to, as far as the store allows.

@@ -8,11 +8,21 @@ use serde_json::{Map, Value};
 use skep_env::{Clock, OsRandom, Random, SystemClock};
 use skep_feel::{Context, Environment, Expression, Value as FeelValue, WarningKind};
 
+use super::created::{self, Created};
 use crate::limits::RESULT_BYTES_MAX;
 
 /// The variables of an expression.
 #[derive(Clone, Default)]
-pub(crate) struct Scope(BTreeMap<String, FeelValue>);
+pub(crate) struct Scope {
+    variables: BTreeMap<String, FeelValue>,
+    /// By default, each evaluation gets a new one.
+    environment: Option<Environment>,
+}
+
+/// The current time, and a new random seed.
+pub(super) fn environment() -> Environment {
+    Environment { random_seed: OsRandom.next_u64(), ..Environment::at(SystemClock.now_ms()) }
+}
 
 impl Scope {
     /// The entries of an object.
@@ -27,12 +37,17 @@ impl Scope {
 
     pub(crate) fn of_context(context: &FeelValue) -> Self {
         let entries = context.as_context().into_iter().flat_map(Context::entries);
-        Self(entries.map(|(name, value)| (name.to_string(), value.clone())).collect())
+        let variables = entries.map(|(name, value)| (name.to_string(), value.clone())).collect();
+        Self { variables, environment: None }
     }
 
     pub(crate) fn with(mut self, name: &str, value: FeelValue) -> Self {
-        self.0.insert(name.to_owned(), value);
+        self.variables.insert(name.to_owned(), value);
         self
+    }
+
+    pub(super) fn at(self, environment: Environment) -> Self {
+        Self { environment: Some(environment), ..self }
     }
 }
 
@@ -138,6 +153,11 @@ impl Feel {
         Self { name, expression }.evaluate(&scope).map(Some)
     }
 
+    /// Whether it may call `createDocument`.
+    pub(crate) fn creates_documents(&self) -> bool {
+        self.expression.text().contains(created::FUNCTION)
+    }
+
     /// Its first call that cannot have a result.
     pub(crate) fn lint(&self, is_function: &dyn Fn(&str) -> bool) -> Option<String> {
         let warning = self.expression.lint(is_function).into_iter().next()?;
@@ -151,11 +171,9 @@ impl Feel {
 
     fn value(&self, scope: &Scope) -> Result<FeelValue, String> {
         let failed = |error: &dyn std::fmt::Display| format!("{} failed: {error}", self.name);
-        let environment = Environment {
-            random_seed: OsRandom.next_u64(),
-            ..Environment::at(SystemClock.now_ms())
-        };
-        let result = self.expression.evaluate(&scope.0, &environment).map_err(|it| failed(&it))?;
+        let environment = scope.environment.clone().unwrap_or_else(environment);
+        let result =
+            self.expression.evaluate(&scope.variables, &environment).map_err(|it| failed(&it))?;
         // A misspelled `bpmnError` would be null, which means that all is well.
         if let Some(warning) =
             result.warnings.iter().find(|it| it.kind == WarningKind::NoFunctionFound)
@@ -186,24 +204,37 @@ pub(crate) struct ResultMapping {
 }
 
 impl ResultMapping {
+    pub(crate) fn creates_documents(&self) -> bool {
+        self.expression.as_ref().is_some_and(Feel::creates_documents)
+    }
+
+    fn scope(&self, result: FeelValue, created: &Created) -> Scope {
+        let scope = Scope::of_result(result);
+        if self.creates_documents() { created.bind(scope) } else { scope }
+    }
+
     /// The variables to set.
-    pub(crate) fn apply(&self, result: &Value) -> Result<Map<String, Value>, String> {
+    pub(crate) fn apply(
+        &self,
+        result: &Value,
+        created: &Created,
+    ) -> Result<Map<String, Value>, String> {
         let mut variables =
             Map::from_iter(self.variable.clone().map(|name| (name, result.clone())));
         if let Some(expression) = &self.expression {
-            variables.extend(expression.evaluate_context(&Scope::of_result(from_json(result)))?);
+            variables.extend(expression.evaluate_context(&self.scope(from_json(result), created))?);
         }
         Ok(variables)
     }
 
     /// Like [`Self::apply`], but without a tree of JSON values.
-    pub(crate) fn select(&self, result: &FeelValue) -> Result<Context, String> {
+    pub(crate) fn select(&self, result: &FeelValue, created: &Created) -> Result<Context, String> {
         let mut variables = Vec::new();
         if let Some(name) = &self.variable {
             variables.push((name.as_str().into(), storable("resultVariable", result)?));
         }
         if let Some(expression) = &self.expression {
-            let value = expression.value(&Scope::of_result(result.clone()))?;
+            let value = expression.value(&self.scope(result.clone(), created))?;
             match &storable(expression.name, &value)? {
                 FeelValue::Context(entries) => variables.extend_from_slice(entries.entries()),
                 FeelValue::Null => {}

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use serde_json::{Value, json};
 
+#[derive(Clone, PartialEq)]
 pub(crate) struct File {
     pub(crate) name: String,
     pub(crate) media_type: String,

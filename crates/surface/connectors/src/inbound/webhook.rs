@@ -23,6 +23,8 @@ use super::listener::correlation::{Command, Correlation};
 use super::listener::properties::Properties;
 use super::listener::routes::Active;
 use crate::cluster::api::Api;
+use crate::cluster::documents;
+use crate::data::created::Created;
 use crate::data::feel::{Feel, Scope, from_json};
 use crate::data::media;
 use crate::secrets::Mask;
@@ -235,28 +237,30 @@ impl Attempt<'_> {
         for webhook in activated {
             webhook.authentication.redact(&mut event.json["request"], &self.mask);
         }
+        let created = Created::default();
         let submit = async {
             event.store_files(api, definition).await?;
-            let commands =
-                activated.iter().map(|it| it.correlation.command(definition, &event.json));
-            let mut commands: Vec<_> =
-                commands.collect::<Result<_, _>>().map_err(Rejection::unprocessable)?;
-            commands.dedup();
-            match commands.pop().filter(|_| commands.is_empty()) {
-                Some(command) => {
-                    activated[0]
-                        .check_losses(&event, &command)
-                        .map_err(Rejection::unprocessable)?;
-                    execute(command, api).await
+            let (webhook, others) = (&activated[0], &activated[1..]);
+            let preview = |it: &Webhook| {
+                it.correlation.preview(definition, &event.json).map_err(Rejection::unprocessable)
+            };
+            for other in others {
+                if preview(other)? != preview(webhook)? {
+                    return Err(Rejection::unprocessable(
+                        "The event meets the activation conditions of several elements",
+                    ));
                 }
-                None => Err(Rejection::unprocessable(
-                    "The event meets the activation conditions of several elements",
-                )),
             }
+            webhook.correlation.create_documents(api, definition, &event.json, &created).await?;
+            let command = webhook.correlation.command(definition, &event.json, &created);
+            let command = command.map_err(Rejection::unprocessable)?;
+            webhook.check_losses(&event, &command).map_err(Rejection::unprocessable)?;
+            execute(command, api).await
         };
         let outcome = submit.await;
         if outcome.as_ref().map_or_else(|it| !it.may_have_been_applied, Option::is_none) {
             event.delete_files(api).await;
+            documents::delete(api, &created.references()).await;
         }
         let correlation = outcome?.unwrap_or_else(|| json!({}));
         let description = activated[0].describe_response(&event.json, &correlation);

@@ -94,17 +94,11 @@ impl Received {
         tenant: &str,
         metadata: &Value,
     ) -> Result<(), ApiError> {
-        let mut references = Vec::new();
-        for file in &self.files {
-            match documents::upload(api, tenant, file, metadata.clone()).await {
-                Ok(reference) => references.push(reference),
-                Err(error) => {
-                    documents::delete(api, &references).await;
-                    let detail = format!("cannot store an attachment: {}", error.detail);
-                    return Err(ApiError { detail, ..error });
-                }
-            }
-        }
+        let stored = documents::upload_all(api, tenant, &self.files, metadata).await;
+        let references = stored.map_err(|error| ApiError {
+            detail: format!("cannot store an attachment: {}", error.detail),
+            ..error
+        })?;
         self.json["attachments"] = references.into();
         Ok(())
     }
@@ -120,6 +114,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn html_becomes_text_with_separate_cells() {
+        let html = "<style>p {}</style><p>Gr&uuml;&szlig;e, <b>A</b><a href=x>d</a><i>a</i></p><table><tr><td>2</td><td>15.00</td></tr></table>";
+        assert_eq!(
+            text_of(html).unwrap().split_whitespace().collect::<Vec<_>>(),
+            ["Grüße,", "Ada", "2", "15.00"]
+        );
+    }
+
+    #[test]
     fn struck_text_is_marked_and_stays_apart() {
         for old in [
             "<s>20</s>",
@@ -131,15 +134,6 @@ mod tests {
             let text = text_of(&format!("<p><span>Now</span>{old}15</p>"));
             assert_eq!(text.as_deref(), Some("Now ~~20~~ 15"), "{old}");
         }
-    }
-
-    #[test]
-    fn html_becomes_text_with_separate_cells() {
-        let html = "<style>p {}</style><p>Gr&uuml;&szlig;e, <b>A</b><a href=x>d</a><i>a</i></p><table><tr><td>2</td><td>15.00</td></tr></table>";
-        assert_eq!(
-            text_of(html).unwrap().split_whitespace().collect::<Vec<_>>(),
-            ["Grüße,", "Ada", "2", "15.00"]
-        );
     }
 
     #[test]

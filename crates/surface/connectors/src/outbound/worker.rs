@@ -1,5 +1,6 @@
 //! The job worker of one connector: activation, lease renewal, and the command that ends a job.
 
+mod backoff;
 mod executor;
 mod functions;
 pub(super) mod outcome;

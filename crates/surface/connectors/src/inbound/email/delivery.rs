@@ -8,6 +8,8 @@ use serde_json::{Value, json};
 use super::plan::Plan;
 use super::receipt::Receipt;
 use crate::cluster::api::{Api, ApiError, Retry};
+use crate::cluster::documents;
+use crate::data::created::Created;
 use crate::data::feel::Scope;
 use crate::failure::Failure;
 use crate::inbound::listener::correlation::{Command, Correlation};
@@ -173,7 +175,7 @@ impl<'a> Delivery<'a> {
                     continue;
                 }
                 // An expression that fails is found before anything is stored or sent.
-                let command = correlation.command(definition, &self.mail.json);
+                let command = correlation.preview(definition, &self.mail.json);
                 let command = command.map_err(|it| at(listener, it))?;
                 if found.as_ref().is_some_and(|it| it.command != command) {
                     return Err("it meets the activation conditions of several elements".into());
@@ -270,8 +272,15 @@ impl<'a> Delivery<'a> {
             let origin = json!({"processDefinitionId": definition.process_definition_id});
             self.mail.store_attachments(&api, &definition.tenant_id, &origin).await?;
         }
+        let (correlation, created) = (receiver.correlation, Created::default());
+        let stored =
+            correlation.create_documents(&api, definition, &self.mail.json, &created).await;
+        if stores_attachments && stored.is_err() {
+            self.mail.delete_attachments(&api).await;
+        }
+        stored?;
         let Command { path, mut body } =
-            receiver.correlation.command(definition, &self.mail.json)?;
+            correlation.command(definition, &self.mail.json, &created)?;
         if sets_business_id {
             body["businessId"] = json!(self.id);
         }
@@ -285,8 +294,11 @@ impl<'a> Delivery<'a> {
             Ok(response) => return Ok(Some(response)),
             Err(error) => error,
         };
-        if stores_attachments && !(error.is_transient() && error.may_have_been_applied) {
-            self.mail.delete_attachments(&api).await;
+        if !(error.is_transient() && error.may_have_been_applied) {
+            documents::delete(&api, &created.references()).await;
+            if stores_attachments {
+                self.mail.delete_attachments(&api).await;
+            }
         }
         match error.status.as_u16() {
             _ if error.is_duplicate => Ok(None),

@@ -6,6 +6,9 @@ use serde_json::{Value, json};
 
 use super::Definition;
 use super::properties::{Properties, constant, missing};
+use crate::cluster::api::{Api, ApiError};
+use crate::cluster::documents;
+use crate::data::created::Created;
 use crate::data::feel::{self, Feel, ResultMapping, Scope};
 use crate::data::media;
 use crate::limits::WEBHOOK_TIMEOUT;
@@ -105,13 +108,40 @@ impl Correlation {
         }
     }
 
-    pub(crate) fn command(
+    /// The command with previews of the documents that the result expression creates.
+    pub(crate) fn preview(
         &self,
         definition: &Definition,
         event: &Value,
     ) -> Result<Command, String> {
+        self.command(definition, event, &Created::default())
+    }
+
+    /// Stores the documents that the result expression creates, for [`Self::command`].
+    pub(crate) async fn create_documents(
+        &self,
+        api: &Api,
+        definition: &Definition,
+        event: &Value,
+        created: &Created,
+    ) -> Result<(), ApiError> {
+        if !self.result.creates_documents() {
+            return Ok(());
+        }
+        // This evaluation only collects the files. The command reports a failure.
+        let _ = self.result.apply(event, created);
+        let metadata = json!({"processDefinitionId": definition.process_definition_id});
+        documents::create(api, &definition.tenant_id, created, &metadata).await
+    }
+
+    pub(crate) fn command(
+        &self,
+        definition: &Definition,
+        event: &Value,
+        created: &Created,
+    ) -> Result<Command, String> {
         let mut body = json!({"tenantId": definition.tenant_id});
-        body["variables"] = self.result.apply(event)?.into();
+        body["variables"] = self.result.apply(event, created)?.into();
         let Some(name) = &self.message_name else {
             body["processDefinitionKey"] = json!(definition.process_definition_key);
             if self.is_synchronous {

@@ -12,7 +12,7 @@ use super::outcome::{Expressions, Outcome};
 use super::slots::Slots;
 use crate::cache::Cache;
 use crate::cluster::api::{ApiError, Retry};
-use crate::cluster::documents::DOCUMENT_KEY;
+use crate::cluster::documents::{self, DOCUMENT_KEY};
 use crate::failure::Failure;
 use crate::limits::{BODY_BYTES_MAX, CALL_TIMEOUT, DEFERRAL_MIN, SLOT_BYTES};
 use crate::outbound::connector::attempts::{self, Attempts};
@@ -22,11 +22,11 @@ use crate::outbound::connector::{Call, Connector, Descriptor, Job, known};
 use crate::secrets::{Grants, Substitution};
 use crate::shared::Shared;
 
-/// Executes the jobs of one connector.
 fn reads_cluster_variable(expression: &str) -> bool {
     expression.replace(|it: char| it.is_whitespace() || it == '`', "").contains("camunda.vars")
 }
 
+/// Executes the jobs of one connector.
 pub(super) struct Executor {
     pub(super) shared: Arc<Shared>,
     pub(super) descriptor: Descriptor,
@@ -81,25 +81,35 @@ impl Executor {
             }
             outcome
         };
-        let mut input = match self.input(&mut call, grants.cloned().unwrap_or_default()) {
-            Ok(input) => input,
-            Err(message) => return Ok(decide(&mut call, Err(message.into()))),
-        };
+        let input = self.input(&mut call, grants.cloned().unwrap_or_default());
         let json = job.variables.get();
         let bytes = json.len() + if json.contains(DOCUMENT_KEY) { BODY_BYTES_MAX } else { 0 };
-        let slot =
-            self.connector.endpoint(&input).map(|it| self.slots.admit(it, 1 + bytes / SLOT_BYTES));
+        let endpoint = input.as_ref().ok().and_then(|it| self.connector.endpoint(it));
+        let slot = endpoint.map(|it| self.slots.admit(it, 1 + bytes / SLOT_BYTES));
         if let Some(Err(backoff)) = slot {
             return Ok(Outcome::Defer(backoff, "the endpoint has too many calls in flight".into()));
         }
         let work = async {
+            let mut input = input?;
             functions::apply(&mut call, &mut input.0).await?;
             self.connector.execute(&mut call, input).await
         };
         let result = tokio::time::timeout(CALL_TIMEOUT, work).await.unwrap_or_else(|_| {
             Err(Failure::no_response(format!("the call timed out after {CALL_TIMEOUT:?}")))
         });
-        Ok(decide(&mut call, result))
+        // The task headers do not see the intermediate steps of an agent.
+        if !expressions.create_documents() || call.step.as_ref().is_some_and(|it| !it.is_final) {
+            return Ok(decide(&mut call, result));
+        }
+        let (api, created) = (call.api(), &expressions.created);
+        // This evaluation only collects the files.
+        expressions.decide(result.clone(), (job.retries, &mut 0), &call.mask);
+        Box::pin(documents::create(&api, &job.tenant_id, created, &job.document_metadata()))
+            .await
+            .map_err(|error| format!("{error}. Resolving this incident repeats the call"))?;
+        let outcome = decide(&mut call, result);
+        Box::pin(documents::delete(&api, &created.unreferenced(&outcome.variables()))).await;
+        Ok(outcome)
     }
 
     fn input(&self, call: &mut Call<'_>, grants: Grants) -> Result<Input, String> {

@@ -8,6 +8,8 @@ use serde_json::{Map, Value, json};
 use skep_env::{OsRandom, Random};
 use skep_feel::{EvaluationError, Function, NativeFunction, Session, Value as FeelValue};
 
+use super::backoff;
+use crate::data::created::{self, Created};
 use crate::data::feel::{self, Feel, ResultMapping, Scope, from_json};
 use crate::data::loss::Losses;
 use crate::data::media::plain;
@@ -123,6 +125,17 @@ impl Outcome {
         self
     }
 
+    /// The variables that it sets, as JSON.
+    pub(super) fn variables(&self) -> String {
+        match self {
+            Self::Complete(json) => json.clone(),
+            Self::Step(Step { variables, .. })
+            | Self::Throw { variables, .. }
+            | Self::Fail { variables, .. } => json!(variables).to_string(),
+            Self::Defer(..) => String::new(),
+        }
+    }
+
     /// Its label in metrics, the last segment of its route, and the body.
     pub(super) fn into_command(self, retries: i64) -> (&'static str, &'static str, String) {
         let failure = |retries: i64, backoff: Duration, message: String, variables| {
@@ -187,6 +200,7 @@ pub(crate) struct Expressions {
     result: ResultMapping,
     error: Option<Feel>,
     backoff: Duration,
+    pub(super) created: Created,
 }
 
 impl Expressions {
@@ -200,13 +214,21 @@ impl Expressions {
             },
             error: expression("errorExpression")?,
             backoff: feel::duration("retryBackoff", header("retryBackoff").unwrap_or("0"))?,
+            created: Created::default(),
         })
     }
 
     pub(crate) fn lint(&self) -> Option<String> {
-        let in_result = self.result.expression.as_ref().and_then(|it| it.lint(&|_| false));
-        in_result
-            .or_else(|| self.error.as_ref()?.lint(&|name| FUNCTIONS.iter().any(|it| it.0 == name)))
+        let creates = |name: &str| name == created::FUNCTION;
+        let is_function = |name: &str| {
+            creates(name) || name == backoff::NAME || FUNCTIONS.iter().any(|it| it.0 == name)
+        };
+        let in_result = self.result.expression.as_ref().and_then(|it| it.lint(&creates));
+        in_result.or_else(|| self.error.as_ref()?.lint(&is_function))
+    }
+
+    pub(super) fn create_documents(&self) -> bool {
+        self.result.creates_documents() || self.error.as_ref().is_some_and(Feel::creates_documents)
     }
 
     /// A failure is masked before the expression sees it, which could otherwise re-encode a secret.
@@ -217,7 +239,7 @@ impl Expressions {
         mask: &Mask,
     ) -> Outcome {
         let select = |response: FeelValue| {
-            let variables = self.result.select(&response)?;
+            let variables = self.result.select(&response, &self.created)?;
             let json =
                 feel::to_text("the result", &FeelValue::Context(variables.clone()).to_msgpack())?;
             Ok((response, variables, Outcome::Complete(json)))
@@ -266,7 +288,10 @@ impl Expressions {
                 FeelValue::Function(Function::native(ErrorFunction { name, required, parameters })),
             );
         }
-        let error = expression.evaluate_context(&scope)?;
+        if expression.creates_documents() {
+            scope = self.created.bind(scope);
+        }
+        let error = expression.evaluate_context(&scope.with(backoff::NAME, backoff::function()))?;
         if error.is_empty() { Ok(None) } else { outcome_of(&error).map(Some) }
     }
 }
@@ -375,6 +400,11 @@ mod tests {
                 "=jobError(\"m\", {}, job.retries - 2, @\"PT1M\")",
                 false,
                 r#"{"retries":1,"retryBackOff":60000"#,
+            ),
+            (
+                "=jobError(\"m\", {}, 2, backoff(job.retries, @\"PT1S\", 2, @\"PT1M\", 0))",
+                false,
+                r#"{"retries":2,"retryBackOff":4000"#,
             ),
             ("=ignoreError()", false, r#"completion {"variables":{}}"#),
             ("=bpmError(\"E\")", true, "No function found"),
