@@ -134,10 +134,13 @@ impl Scope {
 
 /// A form in a response.
 pub(crate) fn form_json(form: &FormRecord) -> Json {
+    // Decoded as its deployment did, so without a byte order mark.
+    let schema = skep_text::plain(&form.resource)
+        .unwrap_or_else(|_| String::from_utf8_lossy(&form.resource));
     Json::of(&Form {
         tenant_id: tenant(&form.tenant_id),
         form_id: form.form_id.clone(),
-        schema: String::from_utf8_lossy(&form.resource).into_owned(),
+        schema: schema.into_owned(),
         version: form.version.into(),
         form_key: form.form_key.into(),
     })
@@ -153,4 +156,22 @@ pub(crate) fn resource_json(resource: &DeployedResourceRecord) -> Json {
         tenant_id: tenant(&resource.tenant_id),
         resource_key: resource.resource_key.into(),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_form_is_served_without_its_encoding() {
+        let schema = r#"{"id":"geprüft"}"#;
+        let marked = format!("\u{feff}{schema}");
+        let utf_16 = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for file in [marked.into_bytes(), utf_16] {
+            let form = FormRecord { resource: file.into(), ..FormRecord::default() };
+            let json: serde_json::Value =
+                serde_json::from_str(&form_json(&form).into_string()).unwrap();
+            assert_eq!(json["schema"], schema);
+        }
+    }
 }
