@@ -150,7 +150,14 @@ pub(crate) fn parse_with_variables<T: DeserializeOwned>(
 fn parse_text<T: DeserializeOwned>(text: &str) -> Result<T, Problem> {
     let mut deserializer = serde_json::Deserializer::from_str(text);
     let read = T::deserialize(Strict(&mut deserializer));
-    read.and_then(|value| deserializer.end().map(|()| value)).map_err(unparsable)
+    read.and_then(|value| deserializer.end().map(|()| value)).map_err(|error| {
+        // Clients branch on the title, and an absent field has that of an empty one.
+        if error.is_data() && error.to_string().starts_with("missing field") {
+            GatewayError::invalid(unparsable(error).detail).into()
+        } else {
+            unparsable(error)
+        }
+    })
 }
 
 fn unparsable(error: impl fmt::Display) -> Problem {
@@ -253,6 +260,17 @@ mod tests {
         let twice = parse::<Completion>(body).map(|request| (request, None));
         assert_eq!(outcome(once), outcome(twice), "{}", String::from_utf8_lossy(body));
         is_one_pass
+    }
+
+    #[test]
+    fn a_missing_field_is_an_invalid_argument() {
+        #[derive(Debug, serde::Deserialize)]
+        struct Named {
+            #[serde(rename = "name")]
+            _name: String,
+        }
+        let title = |body: &str| parse::<Named>(body.as_bytes()).unwrap_err().title;
+        assert_eq!(["{}", "{"].map(title), ["INVALID_ARGUMENT", "Bad Request"]);
     }
 
     #[test]
