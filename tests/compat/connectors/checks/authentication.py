@@ -36,6 +36,8 @@ def check_reusable_credential(world):
     world.skep.call(below.url, **bound).completed()
     contains(world.skep.call(other.url, **bound).incident(), "host and port of its own URL")
     equal((below.requests[0].headers["Authorization"], other.requests), ("Bearer abc", []))
+    item = f'="{route.url}/" + absent'
+    contains(world.skep.call(item, "DELETE", **bound).incident(), "'url' is null")
     missing = world.skep.call(route.url, authenticationConfiguration="=camunda.vars.env.absent")
     contains(missing.incident(), "'authenticationConfiguration' is null")
     world.skep.call(route.url, authenticationConfiguration="=null").completed()

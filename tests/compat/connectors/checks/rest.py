@@ -64,7 +64,7 @@ def check_a_null_is_not_sent_as_an_empty_body(world):
     task = bpmn.rest(route.url, "PUT", body='="Amount: " + total')
     contains(world.skep.run(task, total=5).incident(), "'body' is null")
     equal(route.requests, [])
-    for body in ["=null", "=if false then 1 else null", '=""', None]:
+    for body in ["=null", "=if false then 1 else (null)", '=""', None]:
         equal(sent(world, body).data, b"")
     world.skep.run(bpmn.rest(route.url, "POST"), body=None).completed()
     world.skep.call(route.url, body="=missing").completed()

@@ -73,6 +73,9 @@ impl Connector for Rest {
                      where it comes from; put the URL into the credential, or grant the permission READ_PROCESS_DEFINITION",
                     credential::INPUT
                 ));
+            } else {
+                // The credential's URL may name a whole collection, where the task's was to name one item.
+                call.reject_null(&input, "url")?;
             }
         }
         credential::resolve(&mut input)?;

@@ -68,7 +68,8 @@ impl<'a> Call<'a> {
         let mappings = self.mappings();
         let source = mappings.iter().rfind(|(target, _)| target.trim() == path);
         let is_empty = source.is_some_and(|(_, it)| {
-            let words: Vec<_> = it.trim().trim_start_matches('=').split_whitespace().collect();
+            let text = it.trim().trim_start_matches('=').replace(['(', ')'], " ");
+            let words: Vec<_> = text.split_whitespace().collect();
             matches!(*words, [] | ["null"])
                 || words.windows(2).any(|it| matches!(it, ["then" | "else", "null"]))
         });
