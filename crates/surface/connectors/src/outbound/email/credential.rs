@@ -42,6 +42,9 @@ pub(super) fn resolve(input: &mut Input) -> Result<(), String> {
             "the credential in '{INPUT}' needs {protocol}Host and {protocol}Port; correct it, or choose one for {protocol}"
         ));
     }
+    if login.contains_key("username") && !login.contains_key("password") {
+        return Err(format!("the credential in '{INPUT}' has a username, but no password; add it"));
+    }
     let mut data = input.context("data")?;
     data[format!("{protocol}Config")] = server.into();
     (input.0["data"], input.0["authentication"]) = (data, json!(login));
@@ -88,6 +91,7 @@ mod tests {
             (json!({"password": "p", "imapHost": "i", "imapPort": 993}), "needs smtpHost"),
             (json!({"protocol": "imap", "host": "i", "port": 993}), "another protocol"),
             (json!({"smtpHost": "h", "smtpPort": 25, "tls": true}), "unknown member 'tls'"),
+            (json!({"smtpHost": "h", "smtpPort": 25, "username": "u"}), "no password"),
             (json!(1), "a context"),
         ] {
             let error = resolved(credential).unwrap_err();

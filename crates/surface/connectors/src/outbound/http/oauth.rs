@@ -189,6 +189,9 @@ impl Grant {
                 .unwrap_or("no access_token".to_owned());
             let remedy = match (refresh_token, field("error").as_deref()) {
                 (Some(_), Some("invalid_grant")) => "configure a new refresh token",
+                _ if response.status.is_server_error() || response.status.as_u16() == 429 => {
+                    "retry later"
+                }
                 _ => "check the input 'authentication'",
             };
             // Not the status: an error expression would take it for that of the endpoint.
