@@ -8,30 +8,15 @@ use regex::Regex;
 use serde_json::Value;
 use url::Url;
 
-const CREDENTIAL_WORDS: [&str; 18] = [
-    "apikey",
-    "auth",
-    "authorization",
-    "cookie",
-    "credential",
-    "credentials",
-    "jwt",
-    "key",
-    "pass",
-    "passphrase",
-    "passwd",
-    "password",
-    "pat",
-    "pin",
-    "secret",
-    "sig",
-    "signature",
-    "token",
-];
+/// The words, also in the plural, that name a credential.
+const CREDENTIAL_WORDS: &str = "apikey auth authorization cookie credential jwt key pass passphrase passwd password \
+                                pat pin pwd secret sig signature token";
 
-/// Before "key", these words name an identifier.
-const IDENTIFIED: [&str; 7] =
-    ["business", "correlation", "instance", "issue", "partition", "project", "space"];
+/// Before "key" or "tokens", these words name no credential.
+const QUALIFIERS: &str = "business correlation instance issue max partition project space";
+
+/// As the last word, these name something that only belongs to a credential, as in `TOKEN_URL`.
+const ATTRIBUTES: &str = "endpoint header host id location name type uri url";
 
 /// The inputs whose members are sent with every request.
 const REQUEST_GROUPS: [&str; 2] = ["headers", "queryParameters"];
@@ -41,20 +26,33 @@ pub(super) fn is_credential_name(name: &str) -> bool {
     static WORD: LazyLock<Regex> =
         LazyLock::new(|| Regex::new("[A-Z]*[a-z]+|[A-Z]+").expect("a valid pattern"));
     let words: Vec<_> = WORD.find_iter(name).map(|it| it.as_str().to_lowercase()).collect();
-    match &*words {
-        [.., before, last] if last == "key" && IDENTIFIED.contains(&before.as_str()) => false,
-        [.., last] => CREDENTIAL_WORDS.contains(&last.as_str()),
-        [] => false,
-    }
+    let is_in = |list: &str, word: &str| {
+        list.split(' ').any(|it| it == word || word.strip_suffix('s') == Some(it))
+    };
+    let is_credential = |at: usize| {
+        is_in(CREDENTIAL_WORDS, &words[at])
+            && !(is_in("key token", &words[at]) && at > 0 && is_in(QUALIFIERS, &words[at - 1]))
+    };
+    // Whoever has the URL of a webhook may call it.
+    words.iter().any(|it| is_in("hook webhook", it))
+        || ((0..words.len()).any(is_credential)
+            && !words.last().is_some_and(|it| is_in(ATTRIBUTES, it)))
 }
 
-/// Whether a text is a URL without user information and query, an e-mail address, or a host name.
+/// The segments of a URL's path that look generated.
+pub(super) fn tokens_in_path(text: &str) -> Vec<String> {
+    let is_token = |it: &&str| it.len() >= 8 && it.contains(|it: char| it.is_ascii_digit());
+    let url = Url::parse(text).ok().filter(Url::has_host);
+    url.iter().flat_map(|it| it.path().split('/')).filter(is_token).map(str::to_owned).collect()
+}
+
+/// Whether a text is a URL without user information, query and tokens, an e-mail address, or a host name.
 pub(super) fn is_address(text: &str) -> bool {
     static ADDRESS: LazyLock<Regex> = LazyLock::new(|| {
         let host = r"([\w.+-]+@)?([a-z0-9-]+\.)+[a-z]{2,12}(:\d+)?";
         Regex::new(&format!(r"^(https?://[^\s@?#]+|{host})$")).expect("a valid pattern")
     });
-    ADDRESS.is_match(text)
+    ADDRESS.is_match(text) && tokens_in_path(text).is_empty()
 }
 
 /// The texts of an input, by how they are used.
@@ -85,7 +83,12 @@ impl Uses {
             Value::Object(members) => {
                 let text = |name| value[name].as_str().unwrap_or_default().trim().to_owned();
                 self.add_login(text("username"), text("password"));
-                members.iter().for_each(|(own, it)| self.visit(it, name, own));
+                for (own, member) in members {
+                    // All that is below a credential belongs to it.
+                    let (group, name) =
+                        if is_credential_name(name) { (group, name) } else { (name, &**own) };
+                    self.visit(member, group, name);
+                }
             }
             Value::Array(items) => items.iter().for_each(|it| self.visit(it, group, name)),
             Value::String(text) => match serde_json::from_str(text) {
@@ -117,6 +120,11 @@ impl Uses {
             let is_called = matches!(name, "url" | "endpoint" | "oauthTokenEndpoint");
             self.called.extend(is_called.then(|| text.to_owned()));
             self.add_url(&url, is_called);
+        } else {
+            // As in a connection string.
+            let pairs = text.split([';', '&', '\n']).filter_map(|it| it.split_once(['=', ':']));
+            let named = pairs.filter(|it| is_credential_name(it.0));
+            self.credentials.extend(named.map(|it| it.1.trim().to_owned()));
         }
     }
 
@@ -164,8 +172,16 @@ mod tests {
     }
 
     #[test]
-    fn the_last_word_of_a_name_decides() {
-        for name in ["apiKey", "X-API-KEY", "APIKey", "OPENAI_KEY", "refreshToken", "TOKEN_2"] {
+    fn a_name_tells_a_credential() {
+        for name in [
+            "apiKey",
+            "X-API-KEY",
+            "APIKey",
+            "OPENAI_KEY",
+            "apiKeys",
+            "DB_PASSWORD_PROD",
+            "webhookUrl",
+        ] {
             assert!(is_credential_name(name), "{name}");
         }
         for name in ["", "TOKEN_URL", "projectKey", "JIRA_PROJECT_KEY", "monkey", "maxTokens"] {
@@ -194,6 +210,9 @@ mod tests {
             (json!({"url": format!("https://a:{SECRET}@a.test"), "authentication": login}), true),
             (json!({"toolArguments": {"projectKey": SECRET}}), false),
             (json!({"toolArguments": {"users": [{"password": SECRET}]}}), true),
+            (json!({"toolArguments": {"credentials": {"value": SECRET}}}), true),
+            (json!({"toolArguments": {"db": format!("Server=a;Password={SECRET};")}}), true),
+            (json!({"toolArguments": {"db": format!("Server={SECRET};Password=a")}}), false),
             (json!({"smtpAction": {"subject": SECRET}}), false),
             (json!({"systemPrompt": {"prompt": format!("Log in with {SECRET}.")}}), true),
         ] {
@@ -220,7 +239,9 @@ mod tests {
             assert!(is_rejected("URL", &url, &json!({"url": url}), repeated), "{repeated}");
         }
         let url = format!("https://a.test/s/{SECRET}");
-        assert!(is_rejected("URL", &url, &json!({"url": url}), &url));
+        for input in [json!({"url": url}), json!({"systemPrompt": {"prompt": url}})] {
+            assert!(is_rejected("URL", &url, &input, SECRET), "{input}");
+        }
     }
 
     #[test]

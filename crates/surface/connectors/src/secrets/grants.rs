@@ -61,7 +61,7 @@ fn named(path: &[String], strings: &[String]) -> Counts {
     counts
 }
 
-fn path_of(dotted: &str) -> Vec<String> {
+pub(super) fn path_of(dotted: &str) -> Vec<String> {
     dotted.trim().split('.').map(str::to_owned).collect()
 }
 

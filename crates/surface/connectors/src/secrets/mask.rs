@@ -7,7 +7,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
 
-use super::credentials::{Uses, is_address, is_credential_name};
+use super::credentials::{Uses, is_address, is_credential_name, tokens_in_path};
 use crate::failure::Failure;
 use crate::limits::SECRET_DISTINCT_BYTES;
 
@@ -67,8 +67,17 @@ fn forms(secret: &str) -> Vec<String> {
     match secret.trim() {
         "" => Vec::new(),
         short if short.len() < SECRET_DISTINCT_BYTES => vec![short.to_owned()],
-        long => vec![long.to_owned(), long.to_lowercase(), BASE64_STANDARD.encode(long)],
+        long => {
+            let whole = [long.to_owned(), long.to_lowercase(), BASE64_STANDARD.encode(long)];
+            whole.into_iter().chain((0..3).map(|offset| base64_within(long, offset))).collect()
+        }
     }
+}
+
+/// The characters that only the secret determines in the base64 of a longer text, by its offset modulo 3.
+fn base64_within(secret: &str, offset: usize) -> String {
+    let encoded = BASE64_STANDARD.encode([&[0; 2][..offset], secret.as_bytes()].concat());
+    encoded[(offset * 8).div_ceil(6)..(offset + secret.len()) * 8 / 6].to_owned()
 }
 
 impl Mask {
@@ -117,8 +126,10 @@ impl Mask {
                 || !parts.credentials.is_empty()
                 || is_only_login
                 || (uses.system_prompts.iter().any(has) && !is_address(&secret))
+                || self.credentials.contains(&secret)
             {
                 self.add(&secret);
+                tokens_in_path(&secret).iter().for_each(|it| self.add(it));
             }
             parts.credentials.iter().for_each(|it| self.add(it));
         }

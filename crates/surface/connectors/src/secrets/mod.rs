@@ -87,7 +87,7 @@ fn placeholders(text: &str) -> impl Iterator<Item = Placeholder<'_>> {
 fn is_prose(text: &str) -> bool {
     const SCHEMES: [&str; 5] = ["apikey", "basic", "bearer", "bot", "token"];
     let is_word = |it: &str| {
-        !it.is_empty()
+        it.contains(char::is_lowercase)
             && it.chars().all(char::is_alphabetic)
             && !SCHEMES.iter().any(|scheme| it.eq_ignore_ascii_case(scheme))
     };

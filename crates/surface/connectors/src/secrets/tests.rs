@@ -90,9 +90,14 @@ fn placeholders_have_two_forms_and_are_replaced_once() {
     let migrated = substituted(&[("x", A)], json!({"x": "{{secrets.OLD}}"}));
     assert!(migrated.unwrap_err().contains("after a migration"));
     assert!(one("{{secrets.red__A}}").unwrap_err().contains("rename the secret, or add the file"));
-    for missing in
-        ["secrets.C", "Bearer secrets.C", "/a?key=secrets.C", "{{secrets.HOME}}", "{{secrets.E}}"]
-    {
+    for missing in [
+        "secrets.C",
+        "Bearer secrets.C",
+        "SSWS secrets.C",
+        "/a?key=secrets.C",
+        "{{secrets.HOME}}",
+        "{{secrets.E}}",
+    ] {
         assert!(one(missing).unwrap_err().contains("is not available; set SECRET_"), "{missing}");
     }
 }
@@ -205,6 +210,9 @@ fn the_mask_finds_a_secret_however_it_is_escaped() {
         "cC/DpCBzIiYrWA==",
     ] {
         assert_eq!(mask.text(&format!("ü{echo}z")), "ü***z", "{echo}");
+    }
+    for longer in ["MTIzNDU2Nzgh", "ITEyMzQ1Njc4IQ==", "ISExMjM0NTY3OCE="] {
+        assert!(mask.text(longer).contains("***"), "{longer}");
     }
     assert_eq!(
         mask.value(json!({"12345678": [12_345_678, 1, "eu", "queue"]})),

@@ -116,7 +116,8 @@ impl Executor {
         let parsed = serde_json::from_str::<serde_json::Map<_, _>>(call.job.variables.get());
         let mut inputs = parsed.map_err(|error| format!("the input cannot be read: {error}"))?;
         let hides_cluster_variables = inputs.remove(ROOT).is_some() && !grants.sets(ROOT);
-        call.mask.add_resolved(&call.job.custom_headers, &inputs)?;
+        let mappings = call.model.mappings_of(&call.job.element_id);
+        call.mask.add_resolved(&call.job.custom_headers, &inputs, mappings)?;
         // A process variable fills an input that the model leaves out. It must not steer a call that has secrets.
         if grants.has_secrets() || !call.mask.is_empty() {
             if hides_cluster_variables
