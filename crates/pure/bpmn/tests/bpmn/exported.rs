@@ -8,8 +8,8 @@ fn an_order_process_as_a_modeler_exports_it() {
     assert_eq!((&*process.id, &*process.name), ("order", "Order & delivery"));
     assert_eq!(&*process.version_tag, "2.1.0");
     assert_eq!(process.elements.len(), 23);
-    // Only the empty header of the connector template.
-    assert_eq!(process.warnings.len(), 1, "{:?}", process.warnings);
+    // The connector template has an empty header.
+    assert!(process.warnings.is_empty(), "{:?}", process.warnings);
 }
 
 #[test]
