@@ -78,7 +78,7 @@ mod tests {
             "https://a.test:8443/api",
             "https://a.test.b.test/api",
             "https://a.test@b.test/api",
-            r"https://b.test\@a.test",
+            r"https://a.test\@b.test",
         ] {
             assert!(of_task(url).unwrap_err().contains("its own URL"), "{url}");
         }
