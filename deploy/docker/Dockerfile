@@ -2,9 +2,9 @@
 #
 #   docker build --file deploy/docker/Dockerfile --build-arg SKEP_COMMIT=$(git rev-parse HEAD) --tag skep:0.1.4 .
 
-FROM docker.io/library/node:22-bookworm-slim AS node
+FROM docker.io/library/node:26-bookworm-slim AS node
 
-FROM docker.io/library/rust:1.95.0-bookworm AS build
+FROM docker.io/library/rust:1.100.1-bookworm AS build
 COPY --from=node /usr/local/bin/node /usr/local/bin/node
 COPY --from=node /usr/local/lib/node_modules/npm /usr/local/lib/node_modules/npm
 # The image takes its libraries and CA certificates from this stage, so they get their security updates here.

@@ -1,7 +1,7 @@
 //! Every random decision of a model or a path comes from one seed.
 
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 /// A source of decisions.
 pub struct Chance {

@@ -12,8 +12,8 @@ use crate::shell::{self, Outcome};
 use crate::workspace;
 use skep_system_tests::server::{Ports, Server};
 
-/// The oldest Node that Vite runs on.
-const NODE_MIN: (u32, u32) = (20, 19);
+/// The major version in `engines` of the console.
+const NODE_MIN: u32 = 26;
 
 /// Names under which systems install a browser that `playwright-core` can drive, the fastest first.
 const BROWSERS: [&str; 5] = [
@@ -59,15 +59,15 @@ pub(crate) fn run(test: bool) -> Outcome {
 
 /// What is missing on this machine to build the pages.
 pub(crate) fn lacks() -> Option<String> {
-    let advice = format!("install Node {}.{} or newer, with npm", NODE_MIN.0, NODE_MIN.1);
+    let advice = format!("install Node {NODE_MIN} or newer, with npm");
     let Ok(version) = shell::output(Command::new("node").arg("--version")) else {
         return Some(format!("Node is not installed: {advice}"));
     };
-    let mut numbers = version.trim().trim_start_matches('v').split('.').map(str::parse);
-    let (Some(Ok(major)), Some(Ok(minor))) = (numbers.next(), numbers.next()) else {
+    let mut numbers = version.trim().trim_start_matches('v').split('.').map(str::parse::<u32>);
+    let Some(Ok(major)) = numbers.next() else {
         return Some(format!("Node says '{}' of itself: {advice}", version.trim()));
     };
-    if (major, minor) < NODE_MIN {
+    if major < NODE_MIN {
         return Some(format!("Node {} is too old: {advice}", version.trim()));
     }
     (!shell::is_installed("npm", "--version")).then(|| format!("npm is not installed: {advice}"))

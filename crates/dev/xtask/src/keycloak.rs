@@ -132,7 +132,7 @@ fn install(folder: &Path, home: &Path) -> Result<(), String> {
     let archive = format!("keycloak-quarkus-dist-{VERSION}.tar.gz");
     run_quietly(Command::new("tar").args(["xzf", &archive]).current_dir(folder))?;
     run_quietly(script(home).args(["build", "--db", "dev-file"])).map_err(|error| {
-        format!("{error}\nKeycloak {VERSION} needs Java 17 or later: set JAVA_HOME to such a JDK")
+        format!("{error}\nKeycloak {VERSION} needs Java 25 or later: set JAVA_HOME to such a JDK")
     })?;
     std::fs::write(home.join(INSTALLED), "").map_err(shell::cannot("write to", home))
 }

@@ -125,7 +125,7 @@ enum Task {
         #[arg(long)]
         write: bool,
     },
-    /// Install the console's npm packages and build it; needs Node 20.19
+    /// Install the console's npm packages and build it; needs Node 26
     Console {
         /// Also run its type check, linter, unit tests and browser tests
         #[arg(long)]

@@ -13,13 +13,13 @@ use crate::scope::with_input;
 use crate::types::satisfies;
 
 /// The outputs of a rule that matched, in the order of the columns.
-pub(super) type Outputs = SmallVec<[Value; 2]>;
+pub(super) type Outputs = SmallVec<Value, 2>;
 
 /// The values of the inputs, in the order of the columns.
-type Inputs = SmallVec<[Value; 4]>;
+type Inputs = SmallVec<Value, 4>;
 
 /// The outputs of the rules that matched, in the order of the table.
-pub(super) type Matched = SmallVec<[Outputs; 1]>;
+pub(super) type Matched = SmallVec<Outputs, 1>;
 
 impl Evaluator<'_, '_> {
     pub(super) fn table(

@@ -87,7 +87,7 @@ pub(super) struct Run<'r, 'e> {
 /// What was evaluated so far.
 struct Results<'r> {
     /// The models of which something is evaluated.
-    models: SmallVec<[&'r Model; 2]>,
+    models: SmallVec<&'r Model, 2>,
     values: BTreeMap<Key, Value>,
 }
 
@@ -177,7 +177,7 @@ impl<'r, 'e> Run<'r, 'e> {
         }
         let first = (place, Target::Decision(crate::model::Place::own(index)));
         // A stack of its own, so that a long chain of decisions does not nest.
-        let mut stack: SmallVec<[(Key, usize); 4]> = SmallVec::from_iter([(first, 0)]);
+        let mut stack: SmallVec<(Key, usize), 4> = SmallVec::from_iter([(first, 0)]);
         let mut last = Value::Null;
         while let Some((key, next)) = stack.last_mut() {
             let key = *key;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use smallvec::smallvec;
+use smallvec::SmallVec;
 
 use super::{Call, Outcome, Overload, null};
 use crate::evaluate::Failure;
@@ -191,7 +191,7 @@ fn list_replace(call: &mut Call<'_, '_>) -> Outcome {
         return null("expected a function with two parameters");
     }
     for item in &mut values {
-        let arguments = smallvec![item.clone(), new_item.clone()];
+        let arguments = SmallVec::from([item.clone(), new_item.clone()]);
         match call.evaluator.call_function(decides, arguments)? {
             Value::Boolean(true) => *item = new_item.clone(),
             Value::Boolean(false) => {}

@@ -1,6 +1,6 @@
 //! `sort`, by a function that may fail and need not be an order.
 
-use smallvec::smallvec;
+use smallvec::SmallVec;
 
 use super::{Call, Outcome, null};
 use crate::Value;
@@ -20,8 +20,9 @@ pub(super) fn sort(call: &mut Call<'_, '_>) -> Outcome {
     }
     let (values, is_dmn): (Vec<Value>, _) = (list.iter().collect(), call.dialect().is_dmn());
     let precedes = &mut |first: &Value, second: &Value| {
-        let result =
-            call.evaluator.call_function(function, smallvec![first.clone(), second.clone()])?;
+        let result = call
+            .evaluator
+            .call_function(function, SmallVec::from([first.clone(), second.clone()]))?;
         match result.as_bool() {
             None if !is_dmn => null("expected a function that returns a boolean"),
             result => Ok(result == Some(true)),

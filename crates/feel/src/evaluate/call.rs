@@ -29,7 +29,7 @@ impl From<Stop> for Failure {
 
 impl Evaluator<'_> {
     pub(super) fn builtin(&mut self, node: &BuiltinCall, span: Span) -> Evaluated {
-        let mut arguments: SmallVec<[Value; 4]> = SmallVec::with_capacity(node.arguments.len());
+        let mut arguments: SmallVec<Value, 4> = SmallVec::with_capacity(node.arguments.len());
         for argument in &node.arguments {
             let argument = self.eval(argument)?;
             self.steps(argument.scan_steps())?;
@@ -87,7 +87,7 @@ impl Evaluator<'_> {
         let Value::Function(function) = target else {
             return self.no_function(invoke, span);
         };
-        let mut arguments: SmallVec<[Value; 4]> = SmallVec::new();
+        let mut arguments: SmallVec<Value, 4> = SmallVec::new();
         if let Some(name) = function.builtin_name() {
             for argument in &invoke.arguments {
                 arguments.push(self.eval(argument)?);
@@ -138,8 +138,8 @@ impl Evaluator<'_> {
         &mut self,
         invoke: &Invoke,
         function: &Function,
-    ) -> Evaluated<Option<SmallVec<[Value; 4]>>> {
-        let mut arguments = SmallVec::from_elem(Value::Null, function.parameters().len());
+    ) -> Evaluated<Option<SmallVec<Value, 4>>> {
+        let mut arguments = SmallVec::from_iter(function.parameters().iter().map(|_| Value::Null));
         for (name, argument) in invoke.names.iter().zip(&invoke.arguments) {
             let position = function.parameters().iter().position(|parameter| parameter == name);
             let value = self.eval(argument)?;
@@ -181,7 +181,7 @@ impl Evaluator<'_> {
     pub(crate) fn call_function(
         &mut self,
         function: &Function,
-        mut arguments: SmallVec<[Value; 4]>,
+        mut arguments: SmallVec<Value, 4>,
     ) -> Evaluated {
         let types = function.parameter_types().iter().zip(function.parameters());
         for (argument, (required, parameter)) in arguments.iter_mut().zip(types) {

@@ -51,7 +51,7 @@ pub(crate) struct Evaluator<'a> {
     /// What is known of the variables, by slot.
     globals: &'a mut [Global],
     /// The slots of all frames; those of the running function start at `base`.
-    locals: SmallVec<[Value; 8]>,
+    locals: SmallVec<Value, 8>,
     base: usize,
     /// The running function, for what it captured.
     function: Option<Function>,

@@ -3,8 +3,9 @@
 use std::fmt;
 
 use parking_lot::Mutex;
-use rand::rngs::{OsRng, StdRng};
-use rand::{RngCore, SeedableRng, TryRngCore};
+use rand::rand_core::UnwrapErr;
+use rand::rngs::{StdRng, SysRng};
+use rand::{Rng, SeedableRng};
 
 /// A source of random numbers that many threads may share.
 pub trait Random: Send + Sync + fmt::Debug {
@@ -57,11 +58,11 @@ pub struct OsRandom;
 
 impl Random for OsRandom {
     fn next_u64(&self) -> u64 {
-        OsRng.unwrap_err().next_u64()
+        UnwrapErr(SysRng).next_u64()
     }
 
     fn fill(&self, buffer: &mut [u8]) {
-        OsRng.unwrap_err().fill_bytes(buffer);
+        UnwrapErr(SysRng).fill_bytes(buffer);
     }
 }
 

@@ -9,7 +9,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-use parking_lot::{RwLock, RwLockReadGuard};
+use parking_lot::{RecursiveRwLock, RecursiveRwLockReadGuard};
 use tokio::sync::Notify;
 
 /// A channel with this value in it.
@@ -36,7 +36,7 @@ impl std::error::Error for RecvError {}
 pub struct SendError<T>(pub T);
 
 struct Shared<T> {
-    value: RwLock<T>,
+    value: RecursiveRwLock<T>,
     /// Counts changes.
     version: AtomicU64,
     senders: AtomicUsize,
@@ -47,7 +47,7 @@ struct Shared<T> {
 impl<T> Shared<T> {
     fn borrow(&self) -> Ref<'_, T> {
         // Who holds one reference may take another although a sender waits.
-        Ref(self.value.read_recursive())
+        Ref(self.value.read())
     }
 
     async fn changed(&self, seen: &mut u64) -> Result<(), RecvError> {
@@ -70,7 +70,7 @@ impl<T> Shared<T> {
 }
 
 /// The value, which cannot change meanwhile: hold it briefly, and never over an await.
-pub struct Ref<'a, T>(RwLockReadGuard<'a, T>);
+pub struct Ref<'a, T>(RecursiveRwLockReadGuard<'a, T>);
 
 impl<T> Deref for Ref<'_, T> {
     type Target = T;
@@ -93,7 +93,7 @@ impl<T> Sender<T> {
     /// A value that nobody watches yet.
     pub fn new(value: T) -> Self {
         Self(Arc::new(Shared {
-            value: RwLock::new(value),
+            value: RecursiveRwLock::new(value),
             version: AtomicU64::new(0),
             senders: AtomicUsize::new(1),
             receivers: AtomicUsize::new(0),

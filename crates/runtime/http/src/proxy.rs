@@ -51,7 +51,7 @@ impl Proxies {
             return Self::none();
         }
         let matcher = Matcher::builder().all("http://proxy").no(format!("{LOOPBACK},{exempt}"));
-        let matcher = Some(Arc::new(matcher.build()));
+        let matcher = Some(Arc::new(matcher.build_lossy()));
         Self { http: proxy("http_proxy"), https: proxy("https_proxy"), matcher }
     }
 

@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use rustls::ClientConfig;
 use rustls::client::Resumption;
-use rustls::crypto::ring;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
@@ -18,6 +17,12 @@ use tokio_rustls::TlsConnector;
 pub use files::{Identity, LoadedRoots, Roots, client_key};
 pub use problem::Problem;
 use verifier::Verifier;
+
+/// The cryptography of every connection. It has no post-quantum key exchange.
+#[expect(deprecated, reason = "the alternative needs CMake; see deny.toml")]
+fn provider() -> rustls::crypto::CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}
 
 /// What is verified of a server's certificate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -53,7 +58,7 @@ impl Tls {
     /// The configuration for rustls: TLS 1.2 and 1.3, without ALPN.
     #[must_use]
     pub fn client_config(&self) -> ClientConfig {
-        let provider = ring::default_provider();
+        let provider = provider();
         let algorithms = provider.signature_verification_algorithms;
         let builder = ClientConfig::builder_with_provider(Arc::new(provider))
             .with_safe_default_protocol_versions()

@@ -38,6 +38,7 @@ impl Mock {
     async fn with_tls(certificate: &str) -> Self {
         let certificate = CertificateDer::from_pem_file(format!("{CERTIFICATES}/{certificate}"));
         let key = PrivateKeyDer::from_pem_file(format!("{CERTIFICATES}/key.pem")).expect("a key");
+        #[expect(deprecated, reason = "Skep uses ring")]
         let config = ServerConfig::builder().with_no_client_auth();
         let config = config.with_single_cert(vec![certificate.expect("a certificate")], key);
         let acceptor = TlsAcceptor::from(Arc::new(config.expect("a matching key")));

@@ -30,3 +30,9 @@ mod trust;
 pub use cluster::{ClusterMode, ClusterTlsSettings, TlsNetwork};
 pub use pem::KeyPairFiles;
 pub use server::{ClientAuth, ServerTls, ServerTlsSettings};
+
+/// The cryptography of every connection. It has no post-quantum key exchange.
+#[expect(deprecated, reason = "the alternative needs CMake; see deny.toml")]
+fn provider() -> rustls::crypto::CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}

@@ -5,7 +5,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rustls::crypto::ring;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use rustls::sign::CertifiedKey;
@@ -98,7 +97,7 @@ impl KeyPairFiles {
                  extension such as subjectAltName (openssl x509 -req ... -extfile FILE)"
             ));
         }
-        let provider = ring::default_provider();
+        let provider = crate::provider();
         let key = provider.key_provider.load_private_key(private_key(&self.key)?).map_err(|_| {
             format!(
                 "{key_file} has an unsupported key; expected RSA of 2048 to 4096 bits, ECDSA P-256 or P-384, or Ed25519"

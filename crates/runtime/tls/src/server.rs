@@ -6,7 +6,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use rustls::ServerConfig;
-use rustls::crypto::ring;
 use rustls::server::NoServerSessionStorage;
 use rustls::sign::SingleCertAndKey;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -96,7 +95,7 @@ fn configure(settings: &ServerTlsSettings) -> Result<Loaded<Arc<ServerConfig>>, 
     let pair = settings.key_pair.load()?;
     let mut expiries =
         Vec::from_iter(Expiry::of("certificate", &settings.key_pair.certificate, &pair.chain));
-    let builder = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let builder = ServerConfig::builder_with_provider(Arc::new(crate::provider()))
         .with_safe_default_protocol_versions()
         .expect("ring supports the default protocol versions");
     let builder = match &settings.client_auth {

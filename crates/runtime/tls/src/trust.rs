@@ -9,9 +9,7 @@ use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
-use rustls::crypto::{
-    WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature,
-};
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
@@ -55,7 +53,7 @@ impl Trust {
                 format!("{} has an unsupported CA ({}): {error}", file.display(), ca.subject)
             })?;
         }
-        let (roots, provider) = (Arc::new(roots), Arc::new(ring::default_provider()));
+        let (roots, provider) = (Arc::new(roots), Arc::new(crate::provider()));
         let clients = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider).build();
         Ok(Self { file: file.to_owned(), certificates, roots, clients: clients.ok() })
     }
@@ -115,7 +113,7 @@ impl Trust {
 }
 
 fn algorithms() -> WebPkiSupportedAlgorithms {
-    ring::default_provider().signature_verification_algorithms
+    crate::provider().signature_verification_algorithms
 }
 
 type Policy = dyn Fn(Chain<'_>) -> Result<(), String> + Send + Sync;

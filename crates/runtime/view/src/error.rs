@@ -153,7 +153,7 @@ impl From<rusqlite::Error> for ViewError {
             }
             error => error,
         };
-        match error.sqlite_error().map(|it| it.extended_code) {
+        match error.sqlite_error().map(|it| it.extended_code.get()) {
             Some(ffi::SQLITE_IOERR_DATA) => Self::Checksum,
             Some(ffi::SQLITE_IOERR_READ) => Self::Unreadable,
             Some(ffi::SQLITE_FULL | ffi::SQLITE_IOERR_SHMSIZE) => Self::NoSpace,

@@ -214,7 +214,7 @@ async fn snapshot(servers: &[Measured], counters: Option<&Counters>) -> Result<S
         Some(counters) => counters.journal().await,
         None => Journal::default(),
     };
-    let server = Some(process::usage(servers)?).filter(|_| !servers.is_empty());
+    let server = (!servers.is_empty()).then_some(process::usage(servers)?);
     Ok(Snapshot { at: Instant::now(), server, own: process::own_usage(), journal })
 }
 

@@ -68,7 +68,6 @@ Examples:
   skep --output json create instance order | jq -r .processInstanceKey";
 
 /// Runs the command in the arguments of this process. `commit` is that of the build, if it is known.
-#[must_use]
 pub fn run(commit: Option<&'static str>) -> ExitCode {
     if let Some(commit) = commit {
         skep_env::build::set_commit(commit);

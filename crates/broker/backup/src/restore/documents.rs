@@ -60,7 +60,7 @@ pub(super) fn plan(
     let plan = Plan { target, chain };
     // A conflict must not leave some of the documents behind.
     plan.import(store, manifest, true)?;
-    Ok(Some(plan).filter(|_| !matches!(settings.documents, DocumentTarget::Check(_))))
+    Ok((!matches!(settings.documents, DocumentTarget::Check(_))).then_some(plan))
 }
 
 pub(crate) fn in_data_folder(folder: &Path) -> Documents {

@@ -91,13 +91,14 @@ impl Cluster {
     pub(super) fn accept_heartbeats(&self, link: &Link, request: &[u8]) -> Result<Bytes, RpcError> {
         let leader = link.name().broker().filter(|_| !self.has_message_faults());
         let leader = leader.ok_or_else(|| RpcError::refused("heartbeats are not coalesced"))?;
-        let accept = |mut group: &[u8]| {
+        let accept = |group: &[u8; GROUP_BYTES]| {
+            let mut group = group.as_slice();
             let partition = group.get_u32_le();
             let entry = EntryId { term: group.get_u64_le(), index: group.get_u64_le() };
             let replica = self.replica(partition).filter(|_| !self.is_blocked(partition));
             u8::from(replica.is_some_and(|it| it.accept_heartbeat(u64::from(leader), entry)))
         };
-        Ok(request.chunks_exact(GROUP_BYTES).map(accept).collect())
+        Ok(request.as_chunks::<GROUP_BYTES>().0.iter().map(accept).collect())
     }
 
     /// Whether a replica's thread may be too busy for heartbeats of its own. The node does not vouch for it then.

@@ -125,7 +125,7 @@ pub(crate) async fn strike(run: &Run<'_>, disaster: Disaster, tasks: &mut Tasks)
     perform(&run.client, run.scenario.models, &mut chance, &deploy).await;
     let (client, mut load) = (run.client.clone(), Tasks::default());
     load.spawn(async move {
-        for number in 0.. {
+        for number in 0..u64::MAX {
             tokio::task::spawn_local(LOAD.send(client.clone(), seeds.number(number), None));
             tokio::time::sleep(LOAD_PAUSE).await;
         }

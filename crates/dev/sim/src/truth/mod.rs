@@ -64,7 +64,7 @@ pub(crate) async fn check_views(
         violations.extend(views::catch_up(cluster, *replica, recorder.position(replica.1)).await);
     }
     views::await_repairs(cluster, &replicas).await;
-    let searches = Some(seeds).filter(|_| !expires);
+    let searches = (!expires).then_some(seeds);
     violations.extend(compare(cluster, recorder, &replicas, searches, i64::MIN).await);
     if expires {
         let expired_ms = views::await_expiry(cluster).await;

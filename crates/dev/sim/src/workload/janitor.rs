@@ -89,7 +89,7 @@ impl Janitor {
             let files = vec![File::Process { id, version: 0 }];
             self.perform(&Action::Deploy { files }).await;
         }
-        for round in 0.. {
+        for round in 0..u32::MAX {
             let wanted: Vec<Wanted> = {
                 let recorded = self.client.recorder.0.lock();
                 recorded.logs.values().map(|log| wanted(&log.reader.history)).collect()

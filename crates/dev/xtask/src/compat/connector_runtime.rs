@@ -1,4 +1,4 @@
-//! The suite for Camunda's connector runtime, which needs a newer JDK than the Java clients.
+//! The suite for Camunda's connector runtime.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -15,7 +15,7 @@ pub(super) const SUITE: Suite = Suite::new(
 );
 
 /// The Java release that the runtime is compiled for.
-const JAVA_RELEASE: u32 = 21;
+const JAVA_RELEASE: u32 = 25;
 
 /// The reason to skip `suite`, if it is this one and no JDK is new enough.
 pub(super) fn missing_jdk(suite: &Suite) -> Option<String> {

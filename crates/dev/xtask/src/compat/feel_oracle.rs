@@ -38,7 +38,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
     let mut command = (DRIVER.run)(&places);
     // Before Java 19, `\b` has another meaning than in Camunda.
     let jdk = connector_runtime::jdk()
-        .ok_or("the FEEL oracle needs JDK 21 or later, in JAVA_HOME or /usr/lib/jvm")?;
+        .ok_or("the FEEL oracle needs JDK 25 or later, in JAVA_HOME or /usr/lib/jvm")?;
     command.env("JAVA_HOME", jdk).env("CLASSPATH", classpath(&places)?);
     let Options { seed, cases, tables, replay } = options;
     match replay {

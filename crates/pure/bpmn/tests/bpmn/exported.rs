@@ -33,3 +33,11 @@ fn a_file_that_an_old_tool_wrote_without_references_and_with_a_default_namespace
     assert_eq!(process.elements.len(), 5);
     assert!(process.warnings.is_empty(), "{:?}", process.warnings);
 }
+
+/// Earlier releases have deployed such files, and a broker parses them again. roxmltree 0.21.3 rejects them.
+#[test]
+fn a_deployed_file_that_repeats_its_default_namespace_still_opens() {
+    let namespace = r#"xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL""#;
+    let xml = doing(r#"<task id="it"/>"#).replace(namespace, &format!("{namespace} {namespace}"));
+    assert_eq!(skep_bpmn::parse_deployed(&xml).map(|it| it.len()).ok(), Some(1));
+}

@@ -106,7 +106,7 @@ impl Context<'_> {
         let (from, to) = ((id.clone(), NO_KEY, String::new()), (id, Key::MAX, String::new()));
         let next =
             self.state.messages_blocked.between(from, to).find_map(|(_, key, process_id), ()| {
-                let key = Some(*key).filter(|_| process_id == process.name())?;
+                let key = (process_id == process.name()).then_some(*key)?;
                 self.startable(key, definition).map(|(start, message)| (start, key, message))
             });
         if let Some((start, key, message)) = next {

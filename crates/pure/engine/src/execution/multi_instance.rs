@@ -193,7 +193,7 @@ impl Context<'_> {
     fn item_of(&self, body_key: Key, loop_counter: u32) -> Option<Bytes> {
         let chunk = self.state.multi_instance_items.get(&(body_key, chunk_of(loop_counter)))?;
         let (next_body, next_counter, offset) = self.next_item.get();
-        let known = Some(offset).filter(|_| (next_body, next_counter) == (body_key, loop_counter));
+        let known = ((next_body, next_counter) == (body_key, loop_counter)).then_some(offset);
         let item = item_range(&chunk, (loop_counter - 1) % MULTI_INSTANCE_CHUNK, known)?;
         self.next_item.set((body_key, loop_counter.saturating_add(1), item.end));
         Some(chunk.slice(item))

@@ -4,7 +4,7 @@
 use skep_bpmn::model::{ElementKind, ExclusiveGateway, FlowIndex};
 use skep_feel::Expression;
 use skep_protocol::{ErrorType, Key, ProcessInstanceIntent};
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use crate::context::Context;
 use crate::model::current::Current;
@@ -37,10 +37,10 @@ impl Context<'_> {
         &self,
         current: &Current,
         gateway: &ExclusiveGateway,
-    ) -> Outcome<SmallVec<[FlowIndex; 2]>> {
+    ) -> Outcome<SmallVec<FlowIndex, 2>> {
         let process = &current.definition.process;
         let is_exclusive = matches!(current.element().kind, ElementKind::ExclusiveGateway(_));
-        let mut chosen = SmallVec::<[FlowIndex; 2]>::new();
+        let mut chosen = SmallVec::<FlowIndex, 2>::new();
         let mut conditions = Vec::new();
         for index in &current.element().outgoing {
             let Some(flow) = process.flow(*index) else { continue };
@@ -57,7 +57,7 @@ impl Context<'_> {
             }
         }
         match gateway.default_flow {
-            Some(flow) if chosen.is_empty() => Ok(smallvec![flow]),
+            Some(flow) if chosen.is_empty() => Ok(SmallVec::from([flow])),
             None if chosen.is_empty() && !conditions.is_empty() => {
                 Err(no_condition_is_true(&self.state, current.key, &conditions))
             }

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::fmt::Debug;
 
 /// The bytes of a key. Those of three numbers, or of a short name and a number, need no allocation.
-pub(crate) type KeyBytes = smallvec::SmallVec<[u8; 32]>;
+pub(crate) type KeyBytes = smallvec::SmallVec<u8, 32>;
 
 /// A key whose byte form sorts as the typed form does.
 pub(crate) trait TableKey: Ord + Clone + Debug + Send + Sync + 'static {
@@ -44,11 +44,11 @@ impl TableKey for KeyBytes {
     }
 
     fn encode(&self, out: &mut KeyBytes) {
-        out.extend_from_slice(self);
+        out.extend_from_slice_copy(self);
     }
 
     fn decode(bytes: &mut &[u8]) -> Option<Self> {
-        Some(Self::from_slice(std::mem::take(bytes)))
+        Some(Self::from(std::mem::take(bytes)))
     }
 }
 
@@ -60,7 +60,7 @@ macro_rules! unsigned_key {
             }
 
             fn encode(&self, out: &mut KeyBytes) {
-                out.extend_from_slice(&self.to_be_bytes());
+                out.extend_from_slice_copy(&self.to_be_bytes());
             }
 
             fn decode(bytes: &mut &[u8]) -> Option<Self> {
@@ -79,7 +79,7 @@ impl TableKey for i64 {
 
     fn encode(&self, out: &mut KeyBytes) {
         // The flipped sign bit makes negative times sort before positive ones.
-        out.extend_from_slice(&(self.cast_unsigned() ^ (1 << 63)).to_be_bytes());
+        out.extend_from_slice_copy(&(self.cast_unsigned() ^ (1 << 63)).to_be_bytes());
     }
 
     fn decode(bytes: &mut &[u8]) -> Option<Self> {
@@ -119,12 +119,12 @@ impl TableKey for Name {
 /// 0 ends the text and sorts first; a 0 inside becomes 0 255.
 fn encode_text(text: &str, out: &mut KeyBytes) {
     for part in text.as_bytes().split_inclusive(|byte| *byte == 0) {
-        out.extend_from_slice(part);
+        out.extend_from_slice_copy(part);
         if part.last() == Some(&0) {
             out.push(255);
         }
     }
-    out.extend_from_slice(&[0, 0]);
+    out.extend_from_slice_copy(&[0, 0]);
 }
 
 fn decode_text<'a>(bytes: &mut &'a [u8]) -> Option<Cow<'a, str>> {

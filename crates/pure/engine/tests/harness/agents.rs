@@ -30,7 +30,7 @@ fn item(text: &str) -> AgentHistoryRecord {
     let (id, role) = text.split_once(':').expect("ID:ROLE");
     let role = (0..).zip(AgentRole::NAMES).find(|(_, name)| **name == role).expect("a role").0;
     let usage = AgentUsage { input_tokens: Some(10), ..AgentUsage::default() };
-    let usage = Some(usage).filter(|_| role == AgentRole::Assistant as i32);
+    let usage = (role == AgentRole::Assistant as i32).then_some(usage);
     AgentHistoryRecord {
         history_item_id: id.to_owned(),
         role,

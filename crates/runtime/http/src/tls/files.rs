@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rustls::client::ResolvesClientCert;
-use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
@@ -126,7 +125,7 @@ impl Identity {
             PrivateKeyDer::from_pem_slice(read_text(&self.key)?.as_bytes()).map_err(|_| {
                 format!("{key_file} must contain an unencrypted private key in PEM format")
             })?;
-        CertifiedKey::from_der(chain, key, &ring::default_provider()).map_err(|error| {
+        CertifiedKey::from_der(chain, key, &super::provider()).map_err(|error| {
             format!(
                 "{key_file} is not a usable key for the certificate {certificate_file}: {error}"
             )
@@ -139,7 +138,7 @@ impl Identity {
 pub fn client_key(certificate: &str, key: &str) -> Option<Arc<CertifiedKey>> {
     let chain = CertificateDer::pem_slice_iter(certificate.as_bytes()).flatten().collect();
     let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).ok()?;
-    CertifiedKey::from_der(chain, key, &ring::default_provider()).ok().map(Arc::new)
+    CertifiedKey::from_der(chain, key, &super::provider()).ok().map(Arc::new)
 }
 
 impl ResolvesClientCert for Identity {

@@ -258,7 +258,7 @@ pub(super) fn decode_state(count: u32, payload: &[u8]) -> Option<Vec<StreamBound
     if payload.len() != count as usize * STREAM_STATE_BYTES {
         return None;
     }
-    let lines = payload.chunks_exact(STREAM_STATE_BYTES);
+    let lines = payload.as_chunks::<STREAM_STATE_BYTES>().0.iter();
     Some(
         lines
             .map(|line| StreamBounds {

@@ -4,7 +4,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use rustls::client::{Resumption, verify_server_name};
-use rustls::crypto::ring;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::sign::SingleCertAndKey;
@@ -74,7 +73,7 @@ impl ClusterTlsSettings {
         ];
         let verifier = Arc::new(Verifier::new(move |chain| policy.verify(chain)));
         let key = Arc::new(SingleCertAndKey::from(pair.key));
-        let provider = Arc::new(ring::default_provider());
+        let provider = Arc::new(crate::provider());
         let mut server = ServerConfig::builder_with_provider(provider.clone())
             .with_protocol_versions(&[&TLS13])
             .expect("ring supports TLS 1.3")

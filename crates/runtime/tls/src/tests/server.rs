@@ -26,6 +26,7 @@ async fn a_rejected_client_gets_the_alert_although_it_has_sent_its_request() {
     let address = listener.local_addr().unwrap();
     for (stem, is_accepted) in [("client-worker", true), ("node-a", false)] {
         let key = SingleCertAndKey::from(folder.pair(stem).load().unwrap().key);
+        #[expect(deprecated, reason = "Skep uses ring")]
         let config = ClientConfig::builder()
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(Verifier::new(|_| Ok(()))))

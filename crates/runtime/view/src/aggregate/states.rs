@@ -138,7 +138,7 @@ pub(crate) fn has_migrations(connection: &Connection) -> rusqlite::Result<bool> 
 #[cfg(test)]
 mod tests {
     use rand::rngs::SmallRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
     use skep_protocol::{ElementType, NO_KEY};
     use skep_search::{Condition, Search, Test};
 

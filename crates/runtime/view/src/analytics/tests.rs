@@ -1,7 +1,7 @@
 //! Random histories: the analytics equal a plain count over the rows, whatever has happened to them.
 
 use rand::rngs::SmallRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use skep_protocol::{ElementType, Key};
 
 use super::*;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use rusqlite::Transaction;
-use rusqlite::types::{ToSqlOutput, ValueRef};
+use rusqlite::types::ValueRef;
 use skep_feel::msgpack::append_json_bytes;
 use skep_protocol::{Key, NO_KEY};
 
@@ -223,7 +223,7 @@ impl Variables {
             last = last.max(key);
             parameters.bind(&key.wrapping_sub(instance).cast_signed())?;
             parameters.bind(&Some(scope).filter(|scope| *scope != instance))?;
-            let [name, value] = self.name_and_value(row).map(ToSqlOutput::Borrowed);
+            let [name, value] = self.name_and_value(row);
             parameters.bind(&name)?;
             parameters.bind(&value)
         })

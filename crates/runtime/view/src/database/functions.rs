@@ -16,19 +16,26 @@ use crate::term;
 pub(crate) fn add(connection: &Connection) -> rusqlite::Result<()> {
     let flags = FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC;
     // Triggers use it.
-    connection.create_scalar_function("term", 2, flags | FunctionFlags::SQLITE_INNOCUOUS, sum)?;
-    connection.create_scalar_function("variables_with", 2, flags, variables_with)?;
-    connection.create_scalar_function("variables_with_any", 2, flags, variables_with_any)?;
-    connection.create_scalar_function("cause_hash", 4, flags, cause_hash)?;
-    connection.create_scalar_function("common_message", 2, flags, common_message)?;
-    connection.create_scalar_function("has_key", 2, flags, has_key)?;
-    connection.create_scalar_function("has_keyword", -1, flags, has_keyword)?;
-    connection.create_scalar_function("has_keyword_in_json", 2, flags, has_keyword_in_json)?;
-    connection.create_scalar_function("is_match", 3, flags, is_match)?;
+    connection.create_scalar_function(
+        "term",
+        2,
+        flags | FunctionFlags::SQLITE_INNOCUOUS,
+        |it| sum(it),
+    )?;
+    connection.create_scalar_function("variables_with", 2, flags, |it| variables_with(it))?;
+    connection
+        .create_scalar_function("variables_with_any", 2, flags, |it| variables_with_any(it))?;
+    connection.create_scalar_function("cause_hash", 4, flags, |it| cause_hash(it))?;
+    connection.create_scalar_function("common_message", 2, flags, |it| common_message(it))?;
+    connection.create_scalar_function("has_key", 2, flags, |it| has_key(it))?;
+    connection.create_scalar_function("has_keyword", -1, flags, |it| has_keyword(it))?;
+    connection
+        .create_scalar_function("has_keyword_in_json", 2, flags, |it| has_keyword_in_json(it))?;
+    connection.create_scalar_function("is_match", 3, flags, |it| is_match(it))?;
     connection.create_scalar_function("pseudonym", 1, flags, |it| {
         Ok(pseudonym::of(&it.get::<String>(0)?))
     })?;
-    connection.create_scalar_function("meets", 2, flags, meets)
+    connection.create_scalar_function("meets", 2, flags, |it| meets(it))
 }
 
 /// `term(name, value)`: the checksum under which a variable is indexed; NULL if it is too long.

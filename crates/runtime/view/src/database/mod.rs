@@ -306,8 +306,8 @@ impl Database {
 
     /// A consistent snapshot, which later writes do not affect.
     pub(crate) fn snapshot(&self) -> Result<Snapshot, ViewError> {
-        let writer = self.writer()?;
-        let Some(path) = &self.path else { return Snapshot::of_memory(&writer) };
+        let mut writer = self.writer()?;
+        let Some(path) = &self.path else { return Snapshot::of_memory(&mut writer) };
         let reader = open_reader(path)?;
         reader.execute_batch("BEGIN")?;
         reader.query_row("SELECT position FROM place", [], |_| Ok(()))?;

@@ -45,7 +45,7 @@ impl Database {
         search: impl FnOnce(&Connection) -> Result<T, ViewError>,
     ) -> Result<T, ViewError> {
         let Some(path) = &self.path else {
-            return in_time(&*self.writer()?, limit, &self.is_closed, search);
+            return in_time(&mut *self.writer()?, limit, &self.is_closed, search);
         };
         let _searching = self.searching.read();
         if self.is_closed.load(Ordering::SeqCst) {
@@ -58,8 +58,8 @@ impl Database {
             connection.set_prepared_statement_cache_capacity(64);
             Ok(connection)
         };
-        let found = kept.map_or_else(open, Ok).and_then(|connection| {
-            let found = in_time(&connection, limit, &self.is_closed, search);
+        let found = kept.map_or_else(open, Ok).and_then(|mut connection| {
+            let found = in_time(&mut connection, limit, &self.is_closed, search);
             self.readers.lock().push(connection);
             found
         });
@@ -68,7 +68,7 @@ impl Database {
 }
 
 fn in_time<T>(
-    connection: &Connection,
+    connection: &mut Connection,
     ReadLimit { time, caller, steps }: ReadLimit,
     is_closed: &Arc<AtomicBool>,
     search: impl FnOnce(&Connection) -> Result<T, ViewError>,
@@ -77,7 +77,6 @@ fn in_time<T>(
     let is_left = move || caller.as_ref().is_some_and(|it| it.strong_count() == 0);
     let is_late =
         move || started.elapsed() > time || is_closed.load(Ordering::Relaxed) || is_left();
-    let snapshot = connection.unchecked_transaction()?;
     match steps {
         None => connection.progress_handler(PROGRESS_HANDLER_STEPS, Some(is_late)),
         Some(steps) => connection.progress_handler(
@@ -87,10 +86,10 @@ fn in_time<T>(
                 false
             }),
         ),
-    }
-    let found = search(connection);
-    connection.progress_handler(0, None::<fn() -> bool>);
-    drop(snapshot);
+    }?;
+    // BEGIN and ROLLBACK have too few steps to be interrupted.
+    let found = connection.transaction().map_err(ViewError::from).and_then(|it| search(&it));
+    connection.progress_handler(0, None::<fn() -> bool>)?;
     found.map_err(|error| match error {
         ViewError::Database(rusqlite::Error::SqliteFailure(cause, _))
             if cause.code == rusqlite::ErrorCode::OperationInterrupted =>

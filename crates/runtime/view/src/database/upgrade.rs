@@ -12,10 +12,10 @@ use super::{Database, open_reader};
 /// Rewrites a snapshot of the database. It stops when `wanted` is dropped.
 pub(crate) fn rewrite(database: &Path, wanted: Weak<()>) -> Result<StagedFile, ViewError> {
     let staged = StagedFile::create(database, UPGRADED)?;
-    let source = open_reader(database)?;
+    let mut source = open_reader(database)?;
     source.query_row("SELECT position FROM place", [], |_| Ok(()))?;
     checksum::request_checksums(&source)?;
-    source.progress_handler(PROGRESS_HANDLER_STEPS, Some(move || wanted.strong_count() == 0));
+    source.progress_handler(PROGRESS_HANDLER_STEPS, Some(move || wanted.strong_count() == 0))?;
     source
         .execute("VACUUM INTO CAST(? AS TEXT)", [staged.path().as_os_str().as_encoded_bytes()])?;
     let copy = Database::open(staged.path())?;

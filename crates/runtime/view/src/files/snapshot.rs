@@ -114,7 +114,7 @@ impl Snapshot {
     }
 
     /// A copy of a database in memory.
-    pub(crate) fn of_memory(connection: &Connection) -> Result<Self, ViewError> {
+    pub(crate) fn of_memory(connection: &mut Connection) -> Result<Self, ViewError> {
         let image = connection.serialize("main")?.to_vec();
         Ok(Self {
             bytes: image.len() as u64,

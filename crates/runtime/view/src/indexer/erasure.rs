@@ -132,7 +132,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use rand::rngs::SmallRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
     use skep_protocol::Key;
     use tokio::sync::oneshot;
 

@@ -1,6 +1,6 @@
 //! The indexes of packed elements and jobs: keys by process instance, and blocks by element id.
 
-use rusqlite::types::{ToSqlOutput, ValueRef};
+use rusqlite::types::ValueRef;
 use rusqlite::{Connection, Row, Transaction};
 
 use super::Table;
@@ -57,7 +57,7 @@ impl Entries {
         let sql = "INSERT OR FAIL INTO block_by_element VALUES $rows";
         row::write(transaction, sql, 3, self.by_element.iter(), |parameters, (table, id, block)| {
             parameters.bind(table)?;
-            parameters.bind(&ToSqlOutput::Borrowed(ValueRef::Text(id)))?;
+            parameters.bind(&ValueRef::Text(id))?;
             parameters.bind(block)
         })
     }

@@ -1,6 +1,6 @@
 //! Reads, appends and rewrites blocks.
 
-use rusqlite::types::{ToSqlOutput, ValueRef};
+use rusqlite::types::ValueRef;
 use rusqlite::{Connection, OptionalExtension, Transaction, params_from_iter};
 
 use super::block::{Block, Encoder, PackedRow};
@@ -169,7 +169,7 @@ fn rewrite(
     let after = index::element_ids(kept.iter().map(|it| it.value(ELEMENT_ID)));
     for id in before.into_iter().filter(|id| !after.contains(id)) {
         let sql = "DELETE FROM block_by_element WHERE kind = ? AND element_id = ? AND block = ?";
-        let id = ToSqlOutput::Borrowed(ValueRef::Text(id));
+        let id = ValueRef::Text(id);
         connection.prepare_cached(sql)?.execute((table, id, block.id))?;
     }
     Ok(())
@@ -208,7 +208,7 @@ pub(crate) fn unpack(
         let sql = format!("INSERT INTO {plain} (key, {names}) VALUES (?{places})");
         let values = (0..columns.len()).map(|column| row.value(column));
         let values = [ValueRef::Integer(row.key())].into_iter().chain(values);
-        let values = params_from_iter(values.map(ToSqlOutput::Borrowed));
+        let values = params_from_iter(values);
         connection.prepare_cached(&sql)?.execute(values).map(drop)
     });
     count.map(drop)

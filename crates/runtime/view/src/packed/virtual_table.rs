@@ -4,14 +4,15 @@
 //! the planner. SQLite checks every constraint again, so a scan may return more rows than match.
 #![allow(unsafe_code, reason = "rusqlite's traits for virtual tables are unsafe")]
 
-use std::ffi::c_int;
+use std::borrow::Cow;
+use std::cell::RefCell;
+use std::ffi::{CStr, CString, c_int};
 use std::rc::{Rc, Weak};
 
-use rusqlite::types::{ToSqlOutput, ValueRef};
+use rusqlite::types::ValueRef;
 use rusqlite::vtab::IndexConstraintOp::*;
 use rusqlite::vtab::{
-    Context, Filters, IndexConstraint, IndexInfo, VTab, VTabConnection, VTabCursor,
-    eponymous_only_module,
+    Context, Filters, IndexConstraint, IndexInfo, Module, VTab, VTabConnection, VTabCursor,
 };
 use rusqlite::{Connection, Error, ffi};
 
@@ -46,7 +47,8 @@ const PLANS: [(c_int, c_int, i32); 6] = [
 ];
 
 pub(super) fn register(connection: &Connection, table: &'static Table) -> rusqlite::Result<()> {
-    connection.create_module(table.name, eponymous_only_module::<VirtualTable>(), Some(table))
+    const MODULE: Module<VirtualTable> = Module::eponymous_only_module();
+    connection.create_module(table.name, &MODULE, Some(table))
 }
 
 #[repr(C)]
@@ -57,8 +59,12 @@ struct VirtualTable {
     connection: Rc<Connection>,
     /// Shared by the open cursors, which see one state of the database. SQLite opens the next cursor of a correlated
     /// subquery before it closes the last one, so the cache lasts for the statement.
-    reader: Weak<Reader>,
+    reader: RefCell<Weak<Reader>>,
 }
+
+// SAFETY: it, its `Rc`s and its cursors are only used in calls of the connection, so they move between threads together
+// with it.
+unsafe impl Send for VirtualTable {}
 
 impl VirtualTable {
     /// The bit of a constraint that a scan can use.
@@ -97,19 +103,21 @@ fn order(info: &IndexInfo, can_group: bool) -> Option<c_int> {
 }
 
 // SAFETY: the struct is `repr(C)`, and begins with `sqlite3_vtab`.
-unsafe impl VTab<'_> for VirtualTable {
+unsafe impl VTab for VirtualTable {
     type Aux = &'static Table;
-    type Cursor = Cursor;
+    type Cursor<'a> = Cursor;
 
     fn connect(
         owner: &mut VTabConnection,
         table: Option<&Self::Aux>,
-        _arguments: &[&[u8]],
-    ) -> rusqlite::Result<(String, Self)> {
+        _module: &str,
+        _database: &str,
+        _name: &str,
+        _arguments: &[&str],
+    ) -> rusqlite::Result<(Cow<'static, CStr>, Self)> {
         let table = *table.ok_or_else(|| Error::ModuleError("it has no table".to_owned()))?;
         // SAFETY: SQLite disconnects a virtual table, which finalizes its statements, before it closes the connection.
-        // This wrapper does not close the handle. It and the `Rc`s are only used in calls of the connection, so they move
-        // between threads together with it.
+        // This wrapper does not close the handle.
         let connection = Rc::new(unsafe { Connection::from_handle(owner.handle()) }?);
         let columns = table.columns.iter().zip(0..).map(|(name, index)| {
             let is_text = table.layout.texts >> index & 1 == 1;
@@ -117,10 +125,13 @@ unsafe impl VTab<'_> for VirtualTable {
         });
         let sql = format!("CREATE TABLE x ({})", columns.collect::<Vec<_>>().join(", "));
         let base = ffi::sqlite3_vtab::default();
-        Ok((sql, Self { base, table, connection, reader: Weak::new() }))
+        Ok((
+            CString::new(sql)?.into(),
+            Self { base, table, connection, reader: RefCell::default() },
+        ))
     }
 
-    fn best_index(&self, info: &mut IndexInfo) -> rusqlite::Result<()> {
+    fn best_index(&self, info: &mut IndexInfo) -> rusqlite::Result<bool> {
         let bits: Vec<_> = info.constraints().map(|it| self.bit(&it)).collect();
         let usable = bits.iter().flatten().fold(0, |all, bit| all | bit);
         let best = PLANS.into_iter().find(|(needed, ..)| usable & needed == *needed);
@@ -139,13 +150,13 @@ unsafe impl VTab<'_> for VirtualTable {
         info.set_idx_num(plan);
         info.set_estimated_rows(rows.into());
         info.set_estimated_cost(rows.into());
-        Ok(())
+        Ok(true)
     }
 
-    fn open(&mut self) -> rusqlite::Result<Cursor> {
+    fn open(&self) -> rusqlite::Result<Cursor> {
         let new = || Rc::new(Reader::new(self.connection.clone(), self.table));
-        let reader = self.reader.upgrade().unwrap_or_else(new);
-        self.reader = Rc::downgrade(&reader);
+        let reader = self.reader.borrow().upgrade().unwrap_or_else(new);
+        self.reader.replace(Rc::downgrade(&reader));
         Ok(Cursor { base: ffi::sqlite3_vtab_cursor::default(), reader, scan: Scan::default() })
     }
 }
@@ -168,7 +179,7 @@ unsafe impl VTabCursor for Cursor {
     fn filter(
         &mut self,
         plan: c_int,
-        _: Option<&str>,
+        _: Option<&CStr>,
         values: &Filters<'_>,
     ) -> rusqlite::Result<()> {
         let (mut group, mut low, mut high) = (None, i64::MIN, i64::MAX);
@@ -209,7 +220,7 @@ unsafe impl VTabCursor for Cursor {
 
     fn column(&self, context: &mut Context, column: c_int) -> rusqlite::Result<()> {
         let value = self.row()?.value(column.cast_unsigned() as usize);
-        context.set_result(&ToSqlOutput::Borrowed(value))
+        context.set_result(value)
     }
 
     fn rowid(&self) -> rusqlite::Result<i64> {

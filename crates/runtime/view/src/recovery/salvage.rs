@@ -67,8 +67,8 @@ pub(crate) fn run(
     level: FeatureLevel,
     wanted: Weak<()>,
 ) -> Result<Salvaged, ViewError> {
-    let source = open_reader(path)?;
-    source.progress_handler(PROGRESS_HANDLER_STEPS, Some(move || wanted.strong_count() == 0));
+    let mut source = open_reader(path)?;
+    source.progress_handler(PROGRESS_HANDLER_STEPS, Some(move || wanted.strong_count() == 0))?;
     // SQLite then accepts a truncated file, and a schema that is readable only in part.
     source.pragma_update(None, "writable_schema", true)?;
     let version = schema::version(&source, &path.display().to_string())?;

@@ -3,7 +3,7 @@
 use std::ops::Deref;
 
 use compact_str::CompactString;
-use rusqlite::types::{FromSql, FromSqlResult, ToSqlOutput, Value, ValueRef};
+use rusqlite::types::{Assign, FromSql, FromSqlResult, ValueRef};
 use rusqlite::{CachedStatement, Connection, ToSql, Transaction};
 
 use crate::limits::ROWS_PER_STATEMENT;
@@ -27,8 +27,8 @@ impl Deref for Id {
 }
 
 impl ToSql for Id {
-    fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
-        Ok(ToSqlOutput::from(self.0.as_str()))
+    fn to_sql(&self, target: Assign<'_>) -> rusqlite::Result<()> {
+        self.0.as_str().to_sql(target)
     }
 }
 
@@ -128,21 +128,54 @@ pub(crate) struct Parameters<'a> {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Bound {
+pub(crate) enum Bound {
     Null,
-    Integer(i64),
+    Integer(i128),
     Other,
+}
+
+/// A value that [`Parameters`] can compare with the one that is still bound.
+pub(crate) trait Parameter: ToSql {
+    fn bound(&self) -> Bound {
+        Bound::Other
+    }
+}
+
+macro_rules! integer_parameters {
+    ($($type:ty),*) => {$(
+        impl Parameter for $type {
+            #[inline]
+            fn bound(&self) -> Bound {
+                Bound::Integer(*self as i128)
+            }
+        }
+    )*};
+}
+
+integer_parameters!(bool, u8, i32, u32, i64, u64, usize);
+
+impl Parameter for str {}
+impl Parameter for String {}
+impl Parameter for Id {}
+impl Parameter for Vec<u8> {}
+impl Parameter for ValueRef<'_> {}
+
+impl<T: Parameter + ?Sized> Parameter for &T {
+    fn bound(&self) -> Bound {
+        (**self).bound()
+    }
+}
+
+impl<T: Parameter> Parameter for Option<T> {
+    fn bound(&self) -> Bound {
+        self.as_ref().map_or(Bound::Null, T::bound)
+    }
 }
 
 impl Parameters<'_> {
     /// Binds the next parameter, unless it already has this value.
-    pub(crate) fn bind(&mut self, value: &impl ToSql) -> rusqlite::Result<()> {
-        let value = value.to_sql()?;
-        let next = match value {
-            ToSqlOutput::Owned(Value::Null) => Bound::Null,
-            ToSqlOutput::Owned(Value::Integer(number)) => Bound::Integer(number),
-            _ => Bound::Other,
-        };
+    pub(crate) fn bind(&mut self, value: &impl Parameter) -> rusqlite::Result<()> {
+        let next = value.bound();
         let before = self.values.get_mut(self.bound).map(|it| std::mem::replace(it, next));
         self.bound += 1;
         if next != Bound::Other && before == Some(next) {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use rand::rngs::SmallRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rusqlite::types::Value as Parameter;
 use skep_search::{Alternative, Cell, Condition, FieldKind, Row, Test, Value, compare};
 

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use rusqlite::{OptionalExtension, ToSql, Transaction};
+use rusqlite::{OptionalExtension, Transaction};
 use skep_protocol::Key;
 
 use super::{agents, audit_entries, packing, steps, task_snapshot, tenants};
@@ -175,14 +175,14 @@ fn write_troubles(transaction: &Transaction<'_>, batch: &Batch) -> rusqlite::Res
     Ok(())
 }
 
-fn rows<K: ToSql, R: Row>(
+fn rows<K: row::Parameter, R: Row>(
     transaction: &Transaction<'_>,
     rows: &BTreeMap<K, R>,
 ) -> rusqlite::Result<()> {
     upsert(transaction, rows.iter())
 }
 
-fn upsert<'a, K: ToSql + 'a, R: Row + 'a>(
+fn upsert<'a, K: row::Parameter + 'a, R: Row + 'a>(
     transaction: &Transaction<'_>,
     rows: impl ExactSizeIterator<Item = (&'a K, &'a R)>,
 ) -> rusqlite::Result<()> {

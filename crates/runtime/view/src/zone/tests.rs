@@ -1,7 +1,7 @@
 //! Zones that follow the changes equal those that are built from the rows.
 
 use rand::rngs::SmallRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use super::source::{INSTANCES, SOURCES};
 use super::*;

@@ -1,18 +1,13 @@
 //! Splits a mail into headers, bodies and attachments.
 //!
-//! `mail-parser` decodes headers, charsets and quoted-printable. Its tree of parts is not used: it has no limit on their
-//! number or depth, which any sender controls, and it converts the bytes of text attachments.
+//! `mail-parser` decodes headers, charsets and quoted-printable. The parts are split here, under the limits of `limits.rs`.
 
 use std::borrow::Cow;
-use std::sync::LazyLock;
 
 use bytes::Bytes;
-use data_encoding::{BASE64_MIME_PERMISSIVE, HEXUPPER_PERMISSIVE};
-use mail_parser::decoders::charsets::map::charset_decoder;
-use mail_parser::decoders::quoted_printable::quoted_printable_decode;
-use mail_parser::parsers::MessageStream;
-use mail_parser::{MessageParser, MimeHeaders};
-use regex::bytes::{Captures, Regex};
+use data_encoding::BASE64_MIME_PERMISSIVE;
+use mail_parser::decoders::charsets::charset_decoder;
+use mail_parser::{Encoding, HeaderForm, MessageParser};
 
 use crate::data::file::File;
 use crate::limits::{MAIL_DEPTH_MAX, MAIL_HEAD_BYTES_MAX, MAIL_PARTS_MAX};
@@ -42,17 +37,6 @@ fn guess(bytes: &[u8]) -> Cow<'_, str> {
     str::from_utf8(bytes).map_or_else(latin, Cow::Borrowed)
 }
 
-/// Decodes malformed quoted-printable: an `=` that starts no escape stays (RFC 2045, section 6.7).
-fn unescaped(body: &[u8]) -> Vec<u8> {
-    static ESCAPE: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"=(?:([0-9A-Fa-f]{2})|[ \t]*(?:\r?\n|\z))").expect("a valid pattern")
-    });
-    let byte = |escape: &Captures<'_>| {
-        escape.get(1).and_then(|it| HEXUPPER_PERMISSIVE.decode(it.as_bytes()).ok())
-    };
-    ESCAPE.replace_all(body, |escape: &Captures<'_>| byte(escape).unwrap_or_default()).into_owned()
-}
-
 fn lines(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     bytes.split_inclusive(|it| *it == b'\n')
 }
@@ -63,18 +47,19 @@ impl Head {
         let Some(message) = MessageParser::new().parse_headers(&text) else {
             return Self::default();
         };
-        let fields = message.headers_raw().map(|(name, raw)| {
-            // The decoder drops a value without a line break at its end.
-            let raw = format!("{raw}\n");
-            let value = MessageStream::new(raw.as_bytes()).parse_unstructured();
-            (name.to_owned(), value.as_text().unwrap_or_default().to_owned())
+        let fields = message.headers().iter().map(|header| {
+            let text = header.parse_as(HeaderForm::Text);
+            (
+                header.name().as_str().to_owned(),
+                text.value().as_text().unwrap_or_default().to_owned(),
+            )
         });
         let (part, from) = (message.root_part(), message.from().and_then(|it| it.first()));
         let content_type = part.content_type();
         let parameter = |name| content_type?.attribute(name).map(str::to_owned);
         Self {
             fields: fields.collect(),
-            from: from.and_then(|it| it.address.as_deref()).map(str::to_owned),
+            from: from.and_then(|it| it.address()).map(str::to_owned),
             sent: message.date().filter(|it| it.is_valid()).map(|it| it.to_timestamp()),
             media_type: content_type
                 .and_then(|it| Some(format!("{}/{}", it.ctype(), it.subtype()?).to_lowercase())),
@@ -176,10 +161,12 @@ impl Content {
     fn decode<'a>(&mut self, body: &'a [u8], encoding: &str) -> Cow<'a, [u8]> {
         let decoded = match encoding.to_lowercase().as_str() {
             "" | "7bit" | "8bit" | "binary" => return body.into(),
-            "quoted-printable" => quoted_printable_decode(body).or_else(|| {
-                self.is_damaged = true;
-                Some(unescaped(body))
-            }),
+            "quoted-printable" => {
+                // An `=` that starts no escape stays (RFC 2045, section 6.7).
+                let (bytes, is_malformed) = Encoding::QuotedPrintable.decode_checked(body);
+                self.is_damaged |= is_malformed;
+                return bytes;
+            }
             "base64" => {
                 let mut symbols: Vec<u8> =
                     body.iter().copied().filter(|it| !it.is_ascii_whitespace()).collect();

@@ -49,6 +49,7 @@ impl Proxy {
         let issued = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
         std::fs::write(server.folder().join("ca.pem"), issued.cert.pem()).unwrap();
         let key = PrivateKeyDer::Pkcs8(issued.signing_key.serialize_der().into());
+        #[expect(deprecated, reason = "Skep uses ring")]
         let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()
             .unwrap()

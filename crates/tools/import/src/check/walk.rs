@@ -396,7 +396,7 @@ impl<'a, 'b> Walk<'a, 'b> {
         let Evaluated { result, has_gap } = evaluate(self.check, token.scope, expression, expected);
         let may_change = has_gap && token.is_open;
         match result {
-            Ok(value) => return Some(value).filter(|_| !may_change),
+            Ok(value) => return (!may_change).then_some(value),
             Err(problem) if !may_change => {
                 self.report(element, &format!("has the expression `{text}`, which {problem}"));
             }

@@ -1,7 +1,7 @@
 //! Quorum intersection for all group sizes, and a randomised model of membership changes.
 
 use rand::rngs::SmallRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use super::*;
 use crate::replica::types::{new_log_id, new_vote};

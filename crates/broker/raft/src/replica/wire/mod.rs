@@ -160,7 +160,7 @@ mod tests {
     use openraft::EntryPayload;
     use openraft::raft::TransferLeaderError;
     use rand::rngs::SmallRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
 
     use super::*;
     use crate::replica::types::{Batch, Entry, new_log_id, new_vote};

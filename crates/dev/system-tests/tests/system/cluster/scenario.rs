@@ -11,7 +11,7 @@ use crate::cluster::versions;
 use crate::cluster::work::{self, partition_of};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use skep_client::proto::CreateProcessInstanceRequest;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

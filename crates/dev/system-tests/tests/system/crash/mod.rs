@@ -8,7 +8,7 @@ mod workload;
 
 use parking_lot::Mutex;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use skep_check::ledger::Ledger;
 use skep_system_tests::poll;
 use skep_system_tests::server::{Ports, Server};

@@ -56,6 +56,7 @@ impl Cluster {
         for name in ["etcd", "kube-apiserver", "kubectl", "helm", "bwrap"] {
             program::find(name)?;
         }
+        #[expect(deprecated, reason = "Skep uses ring")]
         let _ = rustls::crypto::ring::default_provider().install_default();
         let binary = skep_system_tests::binary("SKEP_KUBE_TEST_BINARY");
         let parent = std::env::var_os("SKEP_KUBE_TEST_FOLDER").map(PathBuf::from);

@@ -44,7 +44,7 @@ impl Load {
         let ledger = Arc::new(Mutex::new(Ledger::default()));
         let shared = ledger.clone();
         let task = release.cluster.runtime.spawn(async move {
-            for round in 0_usize.. {
+            for round in 0..usize::MAX {
                 tokio::time::sleep(PAUSE).await;
                 let gateways = kubelet.dns.resolve(&service);
                 let outcome = match gateways.get(round % gateways.len().max(1)) {

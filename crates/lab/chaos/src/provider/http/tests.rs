@@ -184,6 +184,7 @@ async fn serve_tls() -> (String, tokio::task::JoinHandle<()>) {
     let certificate = CertificateDer::from_pem_slice(certificate).expect("a certificate");
     let key = include_bytes!("../../../tests/tls/key.pem");
     let key = PrivatePkcs8KeyDer::from_pem_slice(key).expect("a key");
+    #[expect(deprecated, reason = "Skep uses ring")]
     let config = ServerConfig::builder_with_provider(std::sync::Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
         .expect("versions")

@@ -51,7 +51,7 @@ impl Plan {
         value: &ProcessInstanceModificationRecord,
     ) -> Result<Self, Vec<String>> {
         let root =
-            context.current(root_key).map_err(|problem| vec![format!("{}", problem.message)])?;
+            context.current(root_key).map_err(|problem| vec![problem.message.to_string()])?;
         let plan = Self {
             begins: Vec::new(),
             ending: BTreeSet::new(),

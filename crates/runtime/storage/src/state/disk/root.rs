@@ -102,7 +102,7 @@ impl Root {
     /// The last record that is whole.
     pub(super) fn find(beginning: &[u8]) -> Found {
         let mut newest = Found::Nothing;
-        for copy in beginning.chunks_exact(BLOCK_BYTES) {
+        for copy in beginning.as_chunks::<BLOCK_BYTES>().0 {
             match (Self::decode(copy), &newest) {
                 (Found::Root(root), Found::Root(other)) if root.generation <= other.generation => {}
                 (Found::Root(root), _) => newest = Found::Root(root),

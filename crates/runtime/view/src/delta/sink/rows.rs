@@ -1,7 +1,7 @@
 //! Writes received rows. Those of tables with derived data become a batch, so that the code which stores the log derives it.
 
 use prost::Message;
-use rusqlite::types::{FromSql, ToSqlOutput, ValueRef};
+use rusqlite::types::{FromSql, ValueRef};
 use rusqlite::{OptionalExtension, Params, Transaction};
 use skep_bpmn::job_types::USER_TASK;
 use skep_protocol::{Key, RetentionRecord};
@@ -23,7 +23,7 @@ pub(super) fn get<T: FromSql>(value: ValueRef<'_>) -> rusqlite::Result<T> {
 }
 
 fn bound(values: Values<'_>) -> impl Params {
-    rusqlite::params_from_iter(values.iter().map(|it| ToSqlOutput::Borrowed(*it)))
+    rusqlite::params_from_iter(values)
 }
 
 /// Writes rows of one section, or returns them as a batch.

@@ -1,7 +1,7 @@
 //! A random log whose events change every table.
 
 use rand::rngs::SmallRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use skep_bpmn::job_types::USER_TASK;
 use skep_protocol::{
     AgentHistoryIntent, AgentHistoryRecord, AgentInstanceIntent, AgentInstanceRecord, ElementType,

@@ -3,7 +3,7 @@
 pub(crate) mod events;
 
 use rand::rngs::SmallRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rusqlite::types::Value;
 use skep_search::{Condition, Search, Test};
 

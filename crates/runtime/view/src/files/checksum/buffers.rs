@@ -56,6 +56,26 @@ impl WriteBuffer {
     }
 }
 
+/// A page of the WAL that waits for the header of its frame.
+#[derive(Default)]
+pub(super) struct DeferredPage {
+    /// `None` without a page.
+    pub(super) offset: Option<u64>,
+    pub(super) bytes: Vec<u8>,
+}
+
+impl DeferredPage {
+    pub(super) fn set(&mut self, offset: u64, page: &[u8]) {
+        self.offset = Some(offset);
+        page.clone_into(&mut self.bytes);
+    }
+
+    /// Whether a write is that of its header.
+    pub(super) fn follows(&self, offset: u64, bytes: &[u8]) -> bool {
+        bytes.len() == FRAME_HEADER_BYTES && self.offset == Some(offset + FRAME_HEADER_BYTES as u64)
+    }
+}
+
 /// The frame headers that a connection has written since the start of the WAL, in the order of their offsets. A checkpoint
 /// verifies each page against two of them.
 #[derive(Default)]
@@ -83,7 +103,7 @@ impl FrameHeaders {
 #[cfg(test)]
 mod tests {
     use rand::rngs::SmallRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
 
     use super::*;
 

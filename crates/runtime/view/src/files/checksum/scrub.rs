@@ -47,7 +47,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use rand::rngs::SmallRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
 
     use super::*;
     use crate::database::Database;

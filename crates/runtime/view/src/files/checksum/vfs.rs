@@ -5,6 +5,7 @@
 //! | buffered | flushed by |
 //! |---|---|
 //! | the frames of a transaction | the write of its commit frame |
+//! | the page of a frame, whose seal needs the page number in the frame's header | the write of that header, which SQLite makes next; for a page that is overwritten, the next call |
 //! | the pages of a checkpoint that no reader blocks | the truncation and the sync that end such a checkpoint |
 //!
 //! SQLite skips that truncation if another connection commits during the checkpoint, and a failure of the last write would
@@ -24,7 +25,7 @@ use rusqlite::ffi::{self, SQLITE_OK, sqlite3_file, sqlite3_io_methods, sqlite3_v
 use rusqlite::{Connection, OpenFlags};
 use skep_env::{IncrementalSync, simulation};
 
-use super::buffers::{FrameHeaders, IoResult, WriteBuffer};
+use super::buffers::{DeferredPage, FrameHeaders, IoResult, WriteBuffer};
 use super::scrub::scrub;
 use super::{
     FRAME_HEADER_BYTES, RESERVED_BYTES, is_enabled, is_frame_intact, is_sealed, seal, seal_for_wal,
@@ -158,6 +159,8 @@ struct File {
     database: *mut File,
     /// Database: its own buffer, and that of its WAL, whose locks it holds.
     buffers: [WriteBuffer; 2],
+    /// Database: the page that was last written to its WAL, until the next call there.
+    deferred: DeferredPage,
     sync: IncrementalSync,
 }
 
@@ -210,6 +213,7 @@ unsafe extern "C" fn open_file(
                 is_checkpointing: false,
                 database: database.cast(),
                 buffers: Default::default(),
+                deferred: DeferredPage::default(),
                 sync: IncrementalSync::default(),
             });
         }
@@ -240,7 +244,7 @@ macro_rules! flush_and_forward {
     ($method:ident($($argument:ident: $type:ty),*)) => {{
         unsafe extern "C" fn method(file: *mut sqlite3_file, $($argument: $type),*) -> c_int {
             // SAFETY: SQLite passes a file from `open_file`, and arguments that are valid for this method.
-            match unsafe { flush(file) } {
+            match unsafe { write_deferred(file).and_then(|()| flush(file)) } {
                 Ok(()) => unsafe { call!(file.$method($($argument),*)) }.unwrap_or(ffi::SQLITE_IOERR),
                 Err(code) => code,
             }
@@ -283,6 +287,9 @@ unsafe extern "C" fn read(
     }
     // SAFETY: SQLite passes a file from `open_file`, and a buffer of this length.
     let code = unsafe {
+        if let Err(code) = write_deferred(file) {
+            return code;
+        }
         if (*write_buffer(file)).affects((offset + i64::from(length)).cast_unsigned())
             && let Err(code) = flush(file)
         {
@@ -354,10 +361,44 @@ unsafe extern "C" fn write(
     let (state, bytes) = unsafe {
         (&mut *file.cast::<File>(), slice::from_raw_parts(buffer.cast::<u8>(), length as usize))
     };
-    let at = offset.cast_unsigned();
+    let (at, is_wal) = (offset.cast_unsigned(), state.is_wal);
+    // SAFETY: the file is open, and so is its database file. No reference to either outlives a call.
+    let written = unsafe {
+        let deferred = &raw mut (*state.database).deferred;
+        if !is_wal {
+            write_sealed(file, at, bytes)
+        } else if is_page(bytes) {
+            write_deferred(file).map(|()| (*deferred).set(at, bytes))
+        } else if (*deferred).follows(at, bytes) {
+            write_sealed(file, at, bytes).and_then(|()| write_deferred(file))
+        } else {
+            write_deferred(file).and_then(|()| write_sealed(file, at, bytes))
+        }
+    };
+    written.err().unwrap_or(SQLITE_OK)
+}
+
+/// Writes the deferred page, if the file is a WAL and has one. After a failure the page stays deferred.
+unsafe fn write_deferred(file: *mut sqlite3_file) -> IoResult {
+    let state = file.cast::<File>();
+    // SAFETY: the caller passes an open file from `open_file`, whose database file is open too.
+    unsafe {
+        let deferred = &raw mut (*(*state).database).deferred;
+        let Some(at) = (*deferred).offset.filter(|_| (*state).is_wal) else { return Ok(()) };
+        let bytes = std::mem::take(&mut (*deferred).bytes);
+        let written = write_sealed(file, at, &bytes);
+        *deferred = DeferredPage { offset: written.is_err().then_some(at), bytes };
+        written
+    }
+}
+
+/// Seals a page, and writes or buffers the bytes. The header of a frame has to precede its page.
+unsafe fn write_sealed(file: *mut sqlite3_file, at: u64, bytes: &[u8]) -> IoResult {
+    // SAFETY: the caller passes an open file from `open_file`, used by one thread at a time.
+    let state = unsafe { &mut *file.cast::<File>() };
     if !state.is_wal && at == 0 && state.has_checksums != is_enabled(bytes) {
         // Without reserved bytes a checksum would overwrite data.
-        return ffi::SQLITE_IOERR_WRITE;
+        return Err(ffi::SQLITE_IOERR_WRITE);
     }
     let is_buffered =
         if state.is_wal { state.note_wal_write(at, bytes) } else { state.is_checkpointing };
@@ -376,7 +417,7 @@ unsafe extern "C" fn write(
         seal(page, offset);
     };
     // SAFETY: the file is open, and `write_through` does not use the buffer.
-    let written = unsafe {
+    unsafe {
         if is_buffered {
             let copy = (*write_buffer(file)).push(at, bytes, |at, it| write_through(file, at, it));
             copy.map(|copy| {
@@ -391,8 +432,7 @@ unsafe extern "C" fn write(
         } else {
             flush(file).and_then(|()| write_through(file, at, bytes))
         }
-    };
-    written.err().unwrap_or(SQLITE_OK)
+    }
 }
 
 impl File {
@@ -486,6 +526,7 @@ unsafe extern "C" fn shm_lock(
         *pages = WriteBuffer::default();
         if offset == WRITE_LOCK {
             *frames = WriteBuffer::default();
+            state.deferred.offset = None;
         }
     }
     code.unwrap_or(ffi::SQLITE_IOERR)

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use rand::rngs::SmallRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use skep_protocol::access::{Ids, Rights};
 use skep_search::{Alternative, Condition, FieldKind, Order, Search, Test, Value};
 
@@ -88,7 +88,7 @@ fn random_search(random: &mut SmallRng, database: &Database, entity: &Entity) ->
     let sorts: Vec<_> =
         entity.fields().into_iter().filter(|it| it.sorts).map(|it| it.number).collect();
     let count = random.random_range(0..3);
-    let fields: Vec<i32> = sorts.choose_multiple(random, count).copied().collect();
+    let fields: Vec<i32> = sorts.sample(random, count).copied().collect();
     for field in fields.into_iter().chain(0..entity.keys() as i32) {
         if search.order.iter().all(|it| it.field != field) {
             search.order.push(Order { field, descending: random.random_bool(0.5) });

@@ -92,7 +92,7 @@ fn decode(wire: Wire, response: &Response, mask: &Mask) -> Result<Decoded, Failu
     let body: Value = serde_json::from_str(&media::well_formed(&text)).unwrap_or_default();
     let errors =
         [&body["error"]["message"], &body["error"], &body["choices"][0]["error"]["message"]];
-    let bedrock = Some(&body["message"]).filter(|_| !response.status.is_success());
+    let bedrock = (!response.status.is_success()).then_some(&body["message"]);
     let error = errors.into_iter().chain(bedrock).find_map(Value::as_str);
     // Some proxies send an error with status 200.
     if !response.status.is_success() || error.is_some() {

@@ -146,7 +146,7 @@ fn attachment(file: File) -> Result<SinglePart, String> {
 
 #[cfg(test)]
 mod tests {
-    use mail_parser::{MessageParser, MimeHeaders};
+    use mail_parser::MessageParser;
     use serde_json::json;
 
     use super::*;
@@ -167,11 +167,11 @@ mod tests {
         let source = composed(action, vec![file]).unwrap().formatted();
         let parsed = MessageParser::new().parse(&source).unwrap();
         assert_eq!(parsed.subject(), Some(text));
-        let names = parsed.parts.iter().flat_map(|it| &it.headers).map(|it| it.name());
+        let names = parsed.parts().flat_map(|it| it.headers().iter()).map(|it| it.raw_name());
         assert_eq!(names.filter(|it| ["Bcc", "X-None", "X-Note"].contains(it)).count(), 1);
-        let attachment = parsed.attachment(0).unwrap();
+        let attachment = parsed.attachments().next().unwrap();
         assert_eq!(attachment.attachment_name(), Some("ü  Bcc: c@c.test    x"));
-        assert_eq!(attachment.contents(), b"a\n");
+        assert_eq!(&*attachment.decoded(), b"a\n");
     }
 
     #[test]

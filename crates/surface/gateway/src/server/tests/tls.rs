@@ -70,6 +70,7 @@ impl Pki {
     ) -> TlsStream<TcpStream> {
         let mut roots = RootCertStore::empty();
         roots.add(self.certificate("api-ca")).unwrap();
+        #[expect(deprecated, reason = "Skep uses ring")]
         let builder = ClientConfig::builder().with_root_certificates(roots);
         let mut config = match client {
             None => builder.with_no_client_auth(),

@@ -46,7 +46,7 @@ fn list(query: &str) -> String {
     let asked = || query.split('&').filter_map(|pair| pair.split_once('='));
     let named = |(name, value): (&str, &str)| {
         let (_, target) = NAMES.iter().find(|(old, _)| *old == name)?;
-        Some(format!("{target}={value}")).filter(|_| !value.is_empty() && value != "all")
+        (!value.is_empty() && value != "all").then_some(format!("{target}={value}"))
     };
     let mut wanted: Vec<String> = asked().filter_map(named).collect();
     let is_wanted = |state: &str| asked().any(|pair| pair == (state, "true"));

@@ -131,7 +131,7 @@ async fn a_build_without_the_console_says_how_to_get_one() {
         let page = get(&port, path, &[]).await;
         assert_eq!(page.status, StatusCode::OK);
         let text = std::str::from_utf8(&page.body).unwrap();
-        assert!(text.contains("SKEP_CONSOLE=required") && text.contains("Node 20.19"), "{text}");
+        assert!(text.contains("SKEP_CONSOLE=required") && text.contains("Node 26"), "{text}");
     }
 }
 

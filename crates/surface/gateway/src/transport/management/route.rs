@@ -73,7 +73,7 @@ async fn guard(
     let operation = match rule {
         Rule::ChaosToken => return faults::guard(&management, request, next).await,
         Rule::Public => None,
-        Rule::Metrics => Some(Operation::ReadMetrics).filter(|_| !policy.has_open_metrics),
+        Rule::Metrics => (!policy.has_open_metrics).then_some(Operation::ReadMetrics),
         Rule::PauseOr(actions, _) if actions.contains(&action) => Some(Operation::PauseExporting),
         Rule::Needs(operation) | Rule::AllData(operation) | Rule::PauseOr(_, operation) => {
             Some(operation)

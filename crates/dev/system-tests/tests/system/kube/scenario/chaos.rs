@@ -153,6 +153,7 @@ async fn serve_port_forwards(cluster: &Cluster) -> Outcome<JoinSet<()>> {
     // By default the API server does not verify a kubelet's certificate.
     let identity = rcgen::generate_simple_self_signed(["kubelet".to_owned()])?;
     let key = PrivateKeyDer::try_from(identity.signing_key.serialize_der())?;
+    #[expect(deprecated, reason = "Skep uses ring")]
     let config = rustls::ServerConfig::builder().with_no_client_auth();
     let acceptor =
         TlsAcceptor::from(Arc::new(config.with_single_cert(vec![identity.cert.into()], key)?));

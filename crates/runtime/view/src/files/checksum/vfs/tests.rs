@@ -1,8 +1,9 @@
-//! A buffered write that fails must fail its commit or its checkpoint.
+//! A buffered write that fails must fail its commit or its checkpoint. No frame may miss its seal.
 
 use super::*;
 use crate::database::{Database, open_reader};
 use crate::error::ViewError;
+use crate::files::with_suffix;
 
 /// A writer of a database with an empty WAL, and a table with the value 1.
 fn writer(path: &Path) -> Connection {
@@ -84,4 +85,26 @@ fn a_transaction_whose_buffered_frames_cannot_be_written_is_rolled_back() {
         drop(connection);
         assert_eq!(stored_sum(&path), 3, "{bytes}");
     }
+}
+
+/// SQLite writes a page before the header of its frame, and overwrites a page without one.
+#[test]
+fn every_frame_is_sealed_across_spills_and_rollbacks() {
+    let folder = tempfile::tempdir().unwrap();
+    let [path, copy] = ["db", "copy"].map(|it| folder.path().join(it));
+    let connection = writer(&path);
+    let sql = "PRAGMA cache_size = 5; PRAGMA wal_autocheckpoint = 0; ALTER TABLE t ADD padding;
+        WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 99)
+        INSERT INTO t SELECT 1, zeroblob(4000) FROM n;
+        BEGIN; UPDATE t SET value = 7; UPDATE t SET value = 8; ROLLBACK;
+        BEGIN; UPDATE t SET value = 2; UPDATE t SET value = 3;
+        SAVEPOINT s; UPDATE t SET value = 9; ROLLBACK TO s;
+        UPDATE t SET value = value + 1; COMMIT";
+    connection.execute_batch(sql).unwrap();
+    assert_eq!(stored_sum(&path), 400);
+    for suffix in ["", "-wal"] {
+        std::fs::copy(with_suffix(&path, suffix), with_suffix(&copy, suffix)).unwrap();
+    }
+    checkpoint(&Connection::open(&copy).unwrap()).unwrap();
+    assert_eq!(stored_sum(&copy), 400);
 }

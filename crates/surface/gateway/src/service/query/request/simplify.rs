@@ -52,7 +52,7 @@ fn merged(alternatives: Vec<Alternative>) -> Vec<Alternative> {
 #[cfg(test)]
 mod tests {
     use rand::rngs::SmallRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
     use skep_search::{Cell, Search};
 
     use super::*;

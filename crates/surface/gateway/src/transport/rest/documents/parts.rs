@@ -175,8 +175,8 @@ impl Parts {
                     .and_then(|it| it.to_str().ok())
                     .map(str::to_owned),
                 metadata: header("x-document-metadata").map(|it| as_utf8(it.as_bytes())),
-                content: Some(upload.finish())
-                    .filter(|_| size <= bytes_max)
+                content: (size <= bytes_max)
+                    .then_some(upload.finish())
                     .ok_or_else(|| too_large("a document", bytes_max)),
             });
         }
