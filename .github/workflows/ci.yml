@@ -28,7 +28,7 @@ jobs:
     timeout-minutes: 180
     # .ci/run installs Debian packages. The cluster tests need network namespaces, and an init that reaps processes.
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # The simulator keeps its databases in /dev/shm.
       options: --privileged --init --shm-size=2g
     steps:
@@ -39,28 +39,16 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - uses: actions/setup-go@44694675825211faa026b3c33043df3e48a5fa00 # v6.0.0
         with:
           go-version: stable
           cache: false
-      # The last version is the default. Only the connector-runtime suite needs 21, and finds it under /usr/lib/jvm.
-      - uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
-        with:
-          distribution: temurin
-          java-version: |
-            21
-            17
-      - name: Link JDK 21
-        run: |
-          mkdir -p /usr/lib/jvm
-          ln -s "$JAVA_HOME_21_${{ runner.arch }}" /usr/lib/jvm/temurin-21
-      - name: Install Python and Helm
+      - uses: ./.github/actions/toolchains
+      - name: Install Helm
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          apt-get update
-          apt-get install --yes --no-install-recommends python3-venv
           go install helm.sh/helm/v4/cmd/helm@v4.2.0
       - run: cargo install --locked mdbook@0.5.2 mdbook-mermaid@0.17.0 cargo-deny@0.19.0
       # The list of known failures is for these folders at this commit. The checksum covers their models and cases.
@@ -107,7 +95,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
+      - uses: ./.github/actions/toolchains
       # Without CI, a test whose counterpart is not installed is skipped.
       - run: env -u CI cargo xtask test

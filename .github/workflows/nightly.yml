@@ -24,7 +24,7 @@ jobs:
     timeout-minutes: 300
     # The cluster and Kubernetes tests need root, namespaces, and an init that reaps processes.
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # The simulator keeps its databases in /dev/shm.
       options: --privileged --init --shm-size=2g
       volumes:
@@ -45,18 +45,15 @@ jobs:
       - if: env.SKEP_CONSOLE == 'required'
         uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - if: matrix.step == 'login'
         uses: actions/setup-go@44694675825211faa026b3c33043df3e48a5fa00 # v6.0.0
         with:
           go-version: stable
           cache: false
-      - if: matrix.step == 'login' || matrix.step == 'operaton' || matrix.step == 'feel-oracle' || matrix.step == 'launchers'
-        uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
-        with:
-          distribution: temurin
-          java-version: 21
+      - if: contains(fromJSON('["login", "operaton", "feel-oracle", "launchers", "placement", "runtimes"]'), matrix.step)
+        uses: ./.github/actions/toolchains
       - name: Install what the step needs
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -70,8 +67,6 @@ jobs:
             advisories) cargo install --locked cargo-deny ;;
             counts | valgrind) apt-get install --yes --no-install-recommends valgrind ;;
             s3) conda_forge seaweedfs=4.18 ;;
-            login | operaton | feel-oracle | launchers) apt-get install --yes --no-install-recommends maven python3-venv ;;
-            placement) apt-get install --yes --no-install-recommends python3-venv ;;
             kubernetes)
               apt-get install --yes --no-install-recommends bubblewrap
               conda_forge etcd kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4.2

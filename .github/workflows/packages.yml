@@ -30,7 +30,7 @@ jobs:
     timeout-minutes: 120
     # Built on Debian 12, the binary needs no newer glibc than that. The tests need mount and network namespaces.
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       options: --privileged --init
       volumes:
         - /usr/libexec/docker/cli-plugins/docker-compose:/usr/local/bin/docker-compose:ro
@@ -41,19 +41,19 @@ jobs:
       # No caches: a release is built only from its sources.
       - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - uses: actions/setup-go@44694675825211faa026b3c33043df3e48a5fa00 # v6.0.0
         with:
           go-version: stable
           cache: false
+      - uses: ./.github/actions/toolchains
       - name: Install the checkers and the security updates of the image's libraries
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           apt-get update
           apt-get upgrade --yes
-          apt-get install --yes --no-install-recommends iproute2 lintian shellcheck skopeo strace systemd umoci \
-            default-jdk-headless maven procps python3-venv
+          apt-get install --yes --no-install-recommends iproute2 lintian shellcheck skopeo strace systemd umoci procps
           GOBIN=/usr/local/bin go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
       - run: cargo xtask dist
       - run: cargo xtask package-test
@@ -107,8 +107,9 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
+      - uses: ./.github/actions/toolchains
       - run: cargo xtask dist --only archive --only wheel --only npm --only maven
       - run: cargo xtask launcher-test
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
@@ -128,8 +129,9 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
+      - uses: ./.github/actions/toolchains
       - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
         with:
           pattern: build-*
