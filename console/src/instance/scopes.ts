@@ -189,7 +189,7 @@ export async function activeWithin(
   signal: AbortSignal,
 ): Promise<string[]> {
   let keys: string[] = [];
-  for (let level = [element]; level.length > 0; ) {
+  for (let level = [element]; level.length > 0;) {
     keys = keys.concat(level.map(keyOf));
     const scopes = level.filter((it) => CONTAINERS.includes(it.type)).map(keyOf);
     const filter = { elementInstanceScopeKey: { $in: scopes }, state: "ACTIVE" };

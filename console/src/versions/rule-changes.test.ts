@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import type { DecisionTable } from "../decisions/table.ts";
 import { ruleChanges } from "./rule-changes.ts";
-import "../../test/group-by.ts";
 
 /** Each rule is `id input.. output`. */
 const table = (inputs: string[], ...rules: string[]): DecisionTable => ({

@@ -4,7 +4,6 @@ import type { Model } from "../../model/model.ts";
 import { deriveSteps } from "./derive.ts";
 import { framesOf, stateAt } from "./frames.ts";
 import type { Step } from "./steps.ts";
-import "../../../test/group-by.ts";
 
 const base = {
   timestamp: "",
