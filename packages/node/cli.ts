@@ -1,5 +1,8 @@
 #!/usr/bin/env node
-/** The `skep` command. Node 20 has no exec, so it forwards signals and the exit status. */
+/**
+ * The `skep` command. It forwards signals and the exit status instead of calling `process.execve`,
+ * because it has to stay and watch npx.
+ */
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import { isatty } from "node:tty";
