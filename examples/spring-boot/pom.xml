@@ -4,7 +4,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>3.5.8</version>
+    <version>3.5.16</version>
     <relativePath/>
   </parent>
   <groupId>example</groupId>
@@ -12,7 +12,7 @@
   <version>1</version>
 
   <properties>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <camunda.version>8.8.14</camunda.version>
     <!-- The Camunda client is built against newer versions than Spring Boot manages. -->
     <httpclient5.version>5.5.2</httpclient5.version>

@@ -6,10 +6,11 @@
   <version>1</version>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <camunda.version>8.8.14</camunda.version>
-    <spring-boot.version>3.5.8</spring-boot.version>
+    <spring-boot.version>3.5.16</spring-boot.version>
+    <!-- The version that Spring Boot 3.5 manages. -->
     <junit.version>5.12.2</junit.version>
   </properties>
 
@@ -55,7 +56,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.13.0</version>
+        <version>3.16.0</version>
         <configuration>
           <proc>none</proc>
           <compilerArgs>
@@ -66,7 +67,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
       </plugin>
     </plugins>
   </build>

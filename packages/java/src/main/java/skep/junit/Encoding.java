@@ -3,7 +3,6 @@ package skep.junit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
-import java.nio.charset.Charset;
 import java.util.Collection;
 
 /** Java converts arguments and variables by the locale, and replaces what that cannot represent. */
@@ -14,10 +13,7 @@ final class Encoding {
 
   /** Fails unless each value reaches a child process unchanged, as UTF-8. */
   static void check(Collection<String> values) throws IOException {
-    // Java 17 encodes with the default charset instead.
-    var isUtf8 =
-        UTF_8.name().equals(System.getProperty("sun.jnu.encoding"))
-            && (Runtime.version().feature() > 17 || UTF_8.equals(Charset.defaultCharset()));
+    var isUtf8 = UTF_8.name().equals(System.getProperty("sun.jnu.encoding"));
     for (var value : values) {
       if (!isUtf8 && value.chars().anyMatch(it -> it > 127)) {
         throw new IOException(

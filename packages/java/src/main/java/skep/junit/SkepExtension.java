@@ -57,7 +57,8 @@ final class SkepExtension implements ExecutionCondition, BeforeEachCallback, Par
     context.getStore(Namespace.create(SkepExtension.class)).put(action, new Cleanup(action));
   }
 
-  /** JUnit 5.13 replaced the first interface with the second. */
+  /** JUnit 5.13 replaced the first interface with the second, and Spring Boot 3.5 has 5.12. */
+  @SuppressWarnings("deprecation")
   private record Cleanup(Runnable action) implements CloseableResource, AutoCloseable {
     @Override
     public void close() {

@@ -26,9 +26,7 @@ final class Supervisor {
     builder.environment().keySet().retainAll(List.of("PATH", "TMPDIR"));
     builder.environment().putAll(env);
     process = builder.redirectErrorStream(true).start();
-    var reader = new Thread(this::readLog, "skep-log");
-    reader.setDaemon(true);
-    reader.start();
+    Thread.ofPlatform().name("skep-log").daemon().start(this::readLog);
   }
 
   private static String script() throws IOException {
