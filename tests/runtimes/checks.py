@@ -3,9 +3,6 @@
 import time
 import traceback
 from collections.abc import Callable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 # Limit of one command or wait, sized for emulation on a busy machine.
 TIMEOUT_SECONDS = 1200
@@ -19,7 +16,7 @@ class Failure(Exception):
     """A command has failed, or an expectation is not met."""
 
 
-def expect(what: str, actual: T, expected: T) -> None:
+def expect[T](what: str, actual: T, expected: T) -> None:
     if actual != expected:
         raise Failure(f"{what}: expected {expected!r}, got {actual!r}")
 
@@ -42,7 +39,7 @@ def wait_for(what: str, condition: Callable[[], bool]) -> None:
         time.sleep(POLL_SECONDS)
 
 
-def run_checks(subject: T, *checks: Callable[[T], None]) -> None:
+def run_checks[T](subject: T, *checks: Callable[[T], None]) -> None:
     """Exits at the first failure, because each check builds on the state of the one before."""
     for index, check in enumerate(checks):
         name = check.__name__.replace("_", " ")

@@ -111,7 +111,7 @@ def boot(cpus: int = 1) -> Iterator[Machine]:
     machine.power_on()
     try:
         yield machine
-    except (Exception, SystemExit):
+    except Exception, SystemExit:
         for name, script in LOGS.items():
             Path(name).write_text(host.run(*SSH, script))
         raise

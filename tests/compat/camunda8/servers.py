@@ -98,7 +98,7 @@ class Result:
     # The lines of its report.
     outcomes: list[Any]
 
-    def exits(self, code: int) -> "Result":
+    def exits(self, code: int) -> Result:
         assert self.code == code, f"exit code {self.code}, not {code}:\n{self.stdout}{self.stderr}"
         return self
 

@@ -28,7 +28,7 @@ class GreenMail:
         process = Process(workspace, [*java, "MailServer", self.smtp, self.imap, USERS, PASSWORD])
         process.logged("GreenMail is ready")
 
-    def account(self) -> "Account":
+    def account(self) -> Account:
         """One that nobody has used."""
         return Account(self.imap, f"user{next(self.users)}@mail.test")
 

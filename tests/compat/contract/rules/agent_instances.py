@@ -28,7 +28,7 @@ class Agent:
         job = self.process.job(withLease=True)
         self.owner = {name: job[name] for name in ("elementInstanceKey", "jobKey", "jobLeaseToken")}
 
-    def create(self, *history: Any) -> "Agent":
+    def create(self, *history: Any) -> Agent:
         self.path = f"{PATH}/{self.server.do(PATH, self.owner | {'history': history})['agentInstanceKey']}"
         return self
 

@@ -98,12 +98,12 @@ class Process:
         self.keys.append(deployed["deployments"][0]["processDefinition"]["processDefinitionKey"])
         return self.keys[-1]
 
-    def start(self, **creation: Any) -> "Instance":
+    def start(self, **creation: Any) -> Instance:
         """Starts the first version."""
         created = self.server.do("/process-instances", {"processDefinitionKey": self.key} | creation)
         return Instance(self, created["processInstanceKey"])
 
-    def instances(self) -> list["Instance"]:
+    def instances(self) -> list[Instance]:
         rows = search(self.server, "process-instances", processDefinitionId=self.id)
         return [Instance(self, row["processInstanceKey"]) for row in rows]
 

@@ -37,13 +37,13 @@ class Experiment:
     models: dict[Dialect, str]
 
     @staticmethod
-    def generate(seed: int) -> "Experiment":
+    def generate(seed: int) -> Experiment:
         generators = {dialect: Generator(seed, dialect) for dialect in Dialect}
         plan = Plan(seed, generators[Dialect.SKEP].errors, ROUNDS_MAX)
         return Experiment(plan, {dialect: it.model.xml() for dialect, it in generators.items()})
 
     @staticmethod
-    def load(folder: Path) -> "Experiment":
+    def load(folder: Path) -> Experiment:
         plan = Plan(**json.loads((folder / "plan.json").read_text()))
         return Experiment(plan, {it: (folder / f"{it}.bpmn").read_text() for it in Dialect})
 

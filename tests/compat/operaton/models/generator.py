@@ -44,7 +44,7 @@ class Context:
     # In this scope, a sequence flow leads back to the block.
     is_in_loop: bool = False
 
-    def inside(self, scope: Scope) -> "Context":
+    def inside(self, scope: Scope) -> Context:
         return replace(self, scope=scope, is_forked=False, is_inclusive=False, is_in_loop=False)
 
 

@@ -71,7 +71,7 @@ class Definitions:
         ElementTree.indent(self._root)
         return ElementTree.tostring(self._root, encoding="unicode") + "\n"
 
-    def process(self, id: str) -> "Scope":
+    def process(self, id: str) -> Scope:
         self._root.append(element := tag("process", id=id, isExecutable="true"))
         return Scope(self, element)
 
@@ -198,10 +198,10 @@ class Scope:
         self._extend(id, tag("camunda:in", variables="all"))
         return self._extend(id, tag("camunda:out", variables="all")) if returns_variables else id
 
-    def sub_process(self, id: str) -> "Scope":
+    def sub_process(self, id: str) -> Scope:
         return Scope(self.model, self.model.elements[self.add("subProcess", id)])
 
-    def event_sub_process(self, start: str, definition: Element, interrupts: bool) -> "Scope":
+    def event_sub_process(self, start: str, definition: Element, interrupts: bool) -> Scope:
         """`start` is the id of its start event."""
         inner = self.sub_process(f"on_{start}")
         inner._element.set("triggeredByEvent", "true")

@@ -3,12 +3,10 @@
 import json
 from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import urlencode
 
 import urllib3
-
-T = TypeVar("T")
 
 CONNECTIONS = 4
 TIMEOUT_SECONDS = 120
@@ -46,7 +44,7 @@ class Rest:
         return response.json() if response.data else None
 
 
-def concurrently(function: Callable[[T], object], items: Iterable[T]) -> None:
+def concurrently[T](function: Callable[[T], object], items: Iterable[T]) -> None:
     """Calls `function` for each item, one call per connection at a time."""
     with ThreadPoolExecutor(CONNECTIONS) as pool:
         list(pool.map(function, items))

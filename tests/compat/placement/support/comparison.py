@@ -79,7 +79,8 @@ class Comparison:
 
     def values(self, reference: object, subject: object, path: str) -> None:
         one, other = Row(reference, self.tokens.reference), Row(subject, self.tokens.subject)
-        if one.template != other.template or not all(map(self.tokens.pair, one.keys, other.keys)):
+        pairs = map(self.tokens.pair, one.keys, other.keys, strict=False)
+        if one.template != other.template or not all(pairs):
             self.report(reference, subject, path)
 
     def lists(self, reference: list[Any], subject: list[Any], path: str) -> None:

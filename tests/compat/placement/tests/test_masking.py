@@ -29,7 +29,8 @@ class Masking(unittest.TestCase):
         self.assertEqual("<key 1> <key>", self.tokens.subject.mask(f"{X} {A}"))
 
     def test_a_key_has_one_counterpart(self) -> None:
-        self.assertEqual([True, False, False], list(map(self.tokens.pair, (A, A, B), (X, Y, X))))
+        paired = map(self.tokens.pair, (A, A, B), (X, Y, X), strict=True)
+        self.assertEqual([True, False, False], list(paired))
 
     def test_other_numbers_are_not_masked(self) -> None:
         text = f"2000000000000 {2**62} a{A} {A}f"
