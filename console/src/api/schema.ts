@@ -144,7 +144,7 @@ export type AnySchema =
   | JobTypesStatistic
   | JobUserTask
   | JobWorkersStatistic
-  | Key
+  | (Key & {})
   | LeaderTransfer
   | License
   | LintFinding
@@ -331,10 +331,6 @@ export type BatchOperationType =
   | "RESUME_PROCESS_INSTANCE"
   | "ADD_VARIABLE";
 export type ClusterVariableScope = "GLOBAL" | "TENANT";
-/**
- * Of a duplicate: the key of the original.
- */
-export type Key1 = string;
 export type ElementType =
   | "UNSPECIFIED"
   | "PROCESS"
@@ -364,10 +360,6 @@ export type ElementType =
   | "AD_HOC_SUB_PROCESS_INNER_INSTANCE"
   | "UNKNOWN";
 /**
- * The instance that waited for it, or that a start event has created.
- */
-export type Key2 = string;
-/**
  * `"*"` for all, or a list of ids.
  */
 export type GrantedIds = "*" | string[];
@@ -377,10 +369,6 @@ export type GrantedIds = "*" | string[];
  */
 export type ImportStatus =
   "IMPORTED" | "VALID" | "DUPLICATE" | "REJECTED" | "MISSING_DEFINITION" | "RETRY";
-/**
- * Each repetition of a cycle has a new key.
- */
-export type Key3 = string;
 
 export interface ActivatedJob {
   type: string;
@@ -521,7 +509,7 @@ export interface AnalyticsBucket {
 export interface AuditLog {
   auditLogKey: Key;
   timestamp: string;
-  actorType: ("UNKNOWN" | "ANONYMOUS" | "CLIENT" | "USER") | null;
+  actorType: "UNKNOWN" | "ANONYMOUS" | "CLIENT" | "USER" | null;
   actorId: string | null;
   sourceAddress: string | null;
   action: string;
@@ -563,23 +551,21 @@ export interface AuditLog {
   entityKey: string;
   entityDescription: string | null;
   relatedEntityType:
-    | (
-        | "RESOURCE"
-        | "USER_TASK"
-        | "JOB"
-        | "BATCH"
-        | "DECISION"
-        | "AUTHORIZATION"
-        | "CLIENT"
-        | "GROUP"
-        | "INCIDENT"
-        | "MAPPING_RULE"
-        | "PROCESS_INSTANCE"
-        | "ROLE"
-        | "TENANT"
-        | "USER"
-        | "VARIABLE"
-      )
+    | "RESOURCE"
+    | "USER_TASK"
+    | "JOB"
+    | "BATCH"
+    | "DECISION"
+    | "AUTHORIZATION"
+    | "CLIENT"
+    | "GROUP"
+    | "INCIDENT"
+    | "MAPPING_RULE"
+    | "PROCESS_INSTANCE"
+    | "ROLE"
+    | "TENANT"
+    | "USER"
+    | "VARIABLE"
     | null;
   relatedEntityKey: string | null;
   tenantId: string | null;
@@ -592,22 +578,20 @@ export interface AuditLog {
   jobKey: Key | null;
   batchOperationKey: Key | null;
   batchOperationType:
-    | (
-        | "UNSPECIFIED"
-        | "CANCEL_PROCESS_INSTANCE"
-        | "DELETE_DECISION_DEFINITION"
-        | "DELETE_PROCESS_DEFINITION"
-        | "DELETE_PROCESS_INSTANCE"
-        | "MIGRATE_PROCESS_INSTANCE"
-        | "MODIFY_PROCESS_INSTANCE"
-        | "RESOLVE_INCIDENT"
-        | "UPDATE_VARIABLE"
-        | "DELETE_DECISION_INSTANCE"
-        | "UPDATE_JOB"
-        | "SUSPEND_PROCESS_INSTANCE"
-        | "RESUME_PROCESS_INSTANCE"
-        | "ADD_VARIABLE"
-      )
+    | "UNSPECIFIED"
+    | "CANCEL_PROCESS_INSTANCE"
+    | "DELETE_DECISION_DEFINITION"
+    | "DELETE_PROCESS_DEFINITION"
+    | "DELETE_PROCESS_INSTANCE"
+    | "MIGRATE_PROCESS_INSTANCE"
+    | "MODIFY_PROCESS_INSTANCE"
+    | "RESOLVE_INCIDENT"
+    | "UPDATE_VARIABLE"
+    | "DELETE_DECISION_INSTANCE"
+    | "UPDATE_JOB"
+    | "SUSPEND_PROCESS_INSTANCE"
+    | "RESUME_PROCESS_INSTANCE"
+    | "ADD_VARIABLE"
     | null;
   decisionEvaluationKey: Key | null;
   decisionDefinitionId: string | null;
@@ -1107,7 +1091,10 @@ export interface CreatedAgentInstance {
 }
 export interface CreatedHistoryItem {
   historyItemId: string;
-  historyItemKey: Key1;
+  /**
+   * Of a duplicate: the key of the original.
+   */
+  historyItemKey: Key;
   isDuplicate: boolean;
 }
 export interface CreatedAuthorization {
@@ -1290,15 +1277,7 @@ export interface StartTimer {
    */
   closed?: boolean;
   timer?: HierarchyTimer | null;
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | string
-    | boolean
-    | HierarchyTimer
-    | null
-    | undefined;
+  [k: string]: never | string | boolean | HierarchyTimer | null | undefined;
 }
 export interface HierarchyTimer {
   dueDate?: string | null;
@@ -1318,14 +1297,7 @@ export interface HierarchyTimer {
    * The firings so far, from which an absent due date and absent repetitions are derived.
    */
   firings?: number;
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | string
-    | null
-    | number
-    | undefined;
+  [k: string]: never | string | null | number | undefined;
 }
 export interface DefinitionVersion {
   type: "PROCESS" | "DECISION_REQUIREMENTS" | "DECISION" | "FORM" | "RESOURCE";
@@ -1348,9 +1320,7 @@ export interface DefinitionVersion {
    */
   startTimers?: StartTimer[];
   [k: string]:
-    | {
-        [k: string]: unknown;
-      }
+    | never
     | "PROCESS"
     | "DECISION_REQUIREMENTS"
     | "DECISION"
@@ -1428,7 +1398,6 @@ export interface DeploymentPage {
    * Null on the last page.
    */
   next: Key | null;
-  minItems?: 0;
 }
 /**
  * Files that were deployed together, and the version numbers of their definitions.
@@ -1439,12 +1408,7 @@ export interface VersionedDeployment {
    * Only these definitions are deployed.
    */
   versions: DefinitionVersion[];
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | VersionedResource[]
-    | DefinitionVersion[];
+  [k: string]: never | VersionedResource[] | DefinitionVersion[];
 }
 export interface VersionedResource {
   name: string;
@@ -1453,13 +1417,7 @@ export interface VersionedResource {
    * Instead of `content`, for a file that is not UTF-8.
    */
   contentBase64?: string | null;
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | string
-    | null
-    | undefined;
+  [k: string]: never | string | null | undefined;
 }
 export interface DocumentBatch {
   createdDocuments: DocumentReference[];
@@ -1610,14 +1568,7 @@ export interface Hierarchy {
    * The input mappings have not run in the source, so they set the local variables that an element lacks.
    */
   mapInputs?: boolean;
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | HierarchyElement[]
-    | HierarchyStep[]
-    | boolean
-    | undefined;
+  [k: string]: never | HierarchyElement[] | HierarchyStep[] | boolean | undefined;
 }
 /**
  * An active element instance, or with `process` a process instance.
@@ -1656,15 +1607,16 @@ export interface HierarchyElement {
   userTask?: HierarchyUserTask | null;
   incident?: HierarchyIncident | null;
   [k: string]:
-    | {
-        [k: string]: unknown;
-      }
+    | never
     | string
     | HierarchyProcess
     | null
     | "ACTIVATED"
     | "ACTIVATING"
     | "COMPLETING"
+    | {
+        [k: string]: unknown;
+      }
     | number
     | HierarchyMultiInstance
     | HierarchyToken[]
@@ -1696,16 +1648,7 @@ export interface HierarchyProcess {
    * In the order in which the activities completed.
    */
   compensations?: HierarchyCompensation[];
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | string
-    | number
-    | string[]
-    | boolean
-    | HierarchyCompensation[]
-    | undefined;
+  [k: string]: never | string | number | string[] | boolean | HierarchyCompensation[] | undefined;
 }
 /**
  * A completed activity that can be compensated, or a completed scope around one.
@@ -1723,10 +1666,11 @@ export interface HierarchyCompensation {
   throwEventKey?: string;
   handlerKey?: string;
   [k: string]:
+    | never
+    | string
     | {
         [k: string]: unknown;
       }
-    | string
     | null
     | undefined;
 }
@@ -1742,26 +1686,12 @@ export interface HierarchyMultiInstance {
    * The output collection so far.
    */
   outputs?: unknown[] | null;
-  minItems?: 0;
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | number
-    | null
-    | unknown[]
-    | 0
-    | undefined;
+  [k: string]: never | number | null | unknown[] | undefined;
 }
 export interface HierarchyToken {
   gatewayId: string;
   flowId?: string;
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | string
-    | undefined;
+  [k: string]: never | string | undefined;
 }
 /**
  * A timer, or a message, signal or conditional subscription.
@@ -1779,15 +1709,7 @@ export interface HierarchySubscription {
   name?: string | null;
   correlationKey?: string | null;
   timer?: HierarchyTimer | null;
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | string
-    | boolean
-    | null
-    | HierarchyTimer
-    | undefined;
+  [k: string]: never | string | boolean | null | HierarchyTimer | undefined;
 }
 export interface HierarchyJob {
   key?: string;
@@ -1816,9 +1738,7 @@ export interface HierarchyJob {
   leased?: boolean;
   incident?: HierarchyIncident | null;
   [k: string]:
-    | {
-        [k: string]: unknown;
-      }
+    | never
     | string
     | null
     | number
@@ -1839,14 +1759,7 @@ export interface HierarchyIncident {
    * What its resolution repeats.
    */
   retry?: HierarchyStep | null;
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | string
-    | null
-    | HierarchyStep
-    | undefined;
+  [k: string]: never | string | null | HierarchyStep | undefined;
 }
 /**
  * Work of an element instance that has not run yet.
@@ -1872,9 +1785,7 @@ export interface HierarchyStep {
   listenerIndex?: number;
   timer?: HierarchyTimer | null;
   [k: string]:
-    | {
-        [k: string]: unknown;
-      }
+    | never
     | "ACTIVATE"
     | "REACTIVATE"
     | "RUN_LISTENER"
@@ -1887,6 +1798,9 @@ export interface HierarchyStep {
     | "SUBSCRIBE"
     | "START_AT"
     | string
+    | {
+        [k: string]: unknown;
+      }
     | null
     | number
     | HierarchyTimer
@@ -1904,9 +1818,7 @@ export interface HierarchyUserTask {
   externalFormReference?: string;
   change?: HierarchyTaskChange | null;
   [k: string]:
-    | {
-        [k: string]: unknown;
-      }
+    | never
     | string
     | null
     | HierarchyTaskAttributes
@@ -1924,15 +1836,7 @@ export interface HierarchyTaskAttributes {
   dueDate?: string;
   followUpDate?: string;
   priority?: number | null;
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | string
-    | string[]
-    | number
-    | null
-    | undefined;
+  [k: string]: never | string | string[] | number | null | undefined;
 }
 /**
  * A change of a user task that waits for its listeners.
@@ -1949,9 +1853,7 @@ export interface HierarchyTaskChange {
     [k: string]: unknown;
   } | null;
   [k: string]:
-    | {
-        [k: string]: unknown;
-      }
+    | never
     | "CREATING"
     | "ASSIGNING"
     | "CLAIMING"
@@ -1961,6 +1863,9 @@ export interface HierarchyTaskChange {
     | null
     | string
     | string[]
+    | {
+        [k: string]: unknown;
+      }
     | undefined;
 }
 export interface ExportedMessage {
@@ -1988,10 +1893,11 @@ export interface MovedMessage {
    */
   correlatedProcesses?: string[];
   [k: string]:
+    | never
+    | string
     | {
         [k: string]: unknown;
       }
-    | string
     | null
     | string[]
     | undefined;
@@ -2020,7 +1926,10 @@ export interface ReferencedSecret {
 }
 export interface FiredTimer {
   timerKey: Key;
-  processInstanceKey: Key2;
+  /**
+   * The instance that waited for it, or that a start event has created.
+   */
+  processInstanceKey: Key;
 }
 export interface Form {
   tenantId: string;
@@ -2058,7 +1967,6 @@ export interface HierarchyPage {
    * Null on the last page.
    */
   next: Key | null;
-  minItems?: 0;
 }
 export interface HistoryBackup {
   backupId: number;
@@ -2075,7 +1983,6 @@ export interface HoldPage {
    * Null on the last page.
    */
   next: Key | null;
-  minItems?: 0;
 }
 export interface ImportResult {
   sourceKey: string;
@@ -2112,8 +2019,8 @@ export interface ImportedDefinition {
   updatesStartEvents: boolean;
 }
 export interface ImportedDeployment {
+  definitions: ImportedDefinition[];
   warnings: string[];
-  $defs?: ImportedDefinition[];
 }
 export interface ImportedKey {
   key: Key;
@@ -2212,42 +2119,34 @@ export interface InstancePage {
   elementInstances: {
     items: ElementInstance[];
     page: Page;
-    minItems?: 0;
   };
   incidents: {
     items: Incident[];
     page: Page;
-    minItems?: 0;
   };
   variables: {
     items: Variable[];
     page: Page;
-    minItems?: 0;
   };
   jobs: {
     items: Job[];
     page: Page;
-    minItems?: 0;
   };
   userTasks: {
     items: UserTask[];
     page: Page;
-    minItems?: 0;
   };
   messageSubscriptions: {
     items: MessageSubscription[];
     page: Page;
-    minItems?: 0;
   };
   decisions: {
     items: DecisionInstance[];
     page: Page;
-    minItems?: 0;
   };
   called: {
     items: ProcessInstance[];
     page: Page;
-    minItems?: 0;
   };
   waitStates: InstanceWaitStates;
   sequenceFlows: SequenceFlow[];
@@ -2428,7 +2327,6 @@ export interface InstanceWaitStates {
    * Why the list is empty: only the leader of the partition has wait states.
    */
   problem?: string;
-  minItems?: 0;
 }
 export interface WaitState {
   rootProcessInstanceKey: Key | null;
@@ -2708,7 +2606,6 @@ export interface MessagePage {
    * Null on the last page.
    */
   next: Key | null;
-  minItems?: 0;
 }
 export interface MessageSubscriptionsStatistic {
   processDefinitionId: string;
@@ -2725,7 +2622,6 @@ export interface OwnAuthorizations {
   items: Authorization[];
   page: Page;
   authorizationsEnabled: boolean;
-  minItems?: 0;
 }
 export interface PermissionDecision {
   allowed: boolean;
@@ -2853,66 +2749,62 @@ export interface ProcessInstanceStep {
   elementInstanceKey: Key | null;
   elementId: string | null;
   elementType:
-    | (
-        | "UNSPECIFIED"
-        | "PROCESS"
-        | "SUB_PROCESS"
-        | "EVENT_SUB_PROCESS"
-        | "START_EVENT"
-        | "INTERMEDIATE_CATCH_EVENT"
-        | "INTERMEDIATE_THROW_EVENT"
-        | "BOUNDARY_EVENT"
-        | "END_EVENT"
-        | "SERVICE_TASK"
-        | "RECEIVE_TASK"
-        | "USER_TASK"
-        | "MANUAL_TASK"
-        | "TASK"
-        | "EXCLUSIVE_GATEWAY"
-        | "PARALLEL_GATEWAY"
-        | "EVENT_BASED_GATEWAY"
-        | "INCLUSIVE_GATEWAY"
-        | "SEQUENCE_FLOW"
-        | "MULTI_INSTANCE_BODY"
-        | "CALL_ACTIVITY"
-        | "BUSINESS_RULE_TASK"
-        | "SCRIPT_TASK"
-        | "SEND_TASK"
-        | "AD_HOC_SUB_PROCESS"
-        | "AD_HOC_SUB_PROCESS_INNER_INSTANCE"
-        | "UNKNOWN"
-      )
+    | "UNSPECIFIED"
+    | "PROCESS"
+    | "SUB_PROCESS"
+    | "EVENT_SUB_PROCESS"
+    | "START_EVENT"
+    | "INTERMEDIATE_CATCH_EVENT"
+    | "INTERMEDIATE_THROW_EVENT"
+    | "BOUNDARY_EVENT"
+    | "END_EVENT"
+    | "SERVICE_TASK"
+    | "RECEIVE_TASK"
+    | "USER_TASK"
+    | "MANUAL_TASK"
+    | "TASK"
+    | "EXCLUSIVE_GATEWAY"
+    | "PARALLEL_GATEWAY"
+    | "EVENT_BASED_GATEWAY"
+    | "INCLUSIVE_GATEWAY"
+    | "SEQUENCE_FLOW"
+    | "MULTI_INSTANCE_BODY"
+    | "CALL_ACTIVITY"
+    | "BUSINESS_RULE_TASK"
+    | "SCRIPT_TASK"
+    | "SEND_TASK"
+    | "AD_HOC_SUB_PROCESS"
+    | "AD_HOC_SUB_PROCESS_INNER_INSTANCE"
+    | "UNKNOWN"
     | null;
   scopeKey: Key | null;
   name: string | null;
   value: string;
   isTruncated: boolean;
   cause:
-    | (
-        | "ENGINE"
-        | "CREATION"
-        | "JOB_COMPLETION"
-        | "JOB_FAILURE"
-        | "JOB_ERROR"
-        | "USER_TASK_COMPLETION"
-        | "MESSAGE"
-        | "SIGNAL"
-        | "TIMER"
-        | "CONDITION"
-        | "VARIABLE_UPDATE"
-        | "INCIDENT_RESOLUTION"
-        | "MODIFICATION"
-        | "MIGRATION"
-        | "CANCELLATION"
-        | "RESUMPTION"
-        | "BATCH_OPERATION"
-      )
+    | "ENGINE"
+    | "CREATION"
+    | "JOB_COMPLETION"
+    | "JOB_FAILURE"
+    | "JOB_ERROR"
+    | "USER_TASK_COMPLETION"
+    | "MESSAGE"
+    | "SIGNAL"
+    | "TIMER"
+    | "CONDITION"
+    | "VARIABLE_UPDATE"
+    | "INCIDENT_RESOLUTION"
+    | "MODIFICATION"
+    | "MIGRATION"
+    | "CANCELLATION"
+    | "RESUMPTION"
+    | "BATCH_OPERATION"
     | null;
   causeKey: Key | null;
   causeName: string | null;
   worker: string | null;
   actorId: string | null;
-  actorType: ("USER" | "CLIENT") | null;
+  actorType: "USER" | "CLIENT" | null;
 }
 export interface PublishedMessage {
   tenantId: string;
@@ -3054,7 +2946,10 @@ export interface StoredToken {
   value: string | null;
 }
 export interface Timer {
-  timerKey: Key3;
+  /**
+   * Each repetition of a cycle has a new key.
+   */
+  timerKey: Key;
   dueDate: string;
   /**
    * The due date that the model gave it; null unless it was changed.
