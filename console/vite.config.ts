@@ -1,5 +1,5 @@
 import { defineConfig, type Plugin } from "vite";
-import { htmPreact, woff2Only } from "./build/editors.ts";
+import { formPreact, htmPreact, woff2Only } from "./build/editors.ts";
 import { licences } from "./build/licences.ts";
 import { writePack } from "./build/pack.ts";
 
@@ -35,8 +35,8 @@ export default defineConfig(({ command }) => ({
     // The pack compresses every file anyway.
     reportCompressedSize: false,
   },
-  optimizeDeps: { rolldownOptions: { plugins: [htmPreact] } },
-  plugins: [htmPreact, woff2Only, licences(), absolutePage, pack],
+  optimizeDeps: { rolldownOptions: { plugins: [htmPreact, formPreact] } },
+  plugins: [htmPreact, formPreact, woff2Only, licences(), absolutePage, pack],
   server: {
     proxy: Object.fromEntries(
       ["/v2", "/console/api", "/login", "/logout", "/oauth2"].map((path) => [path, SERVER]),

@@ -30,3 +30,20 @@ export const htmPreact: Plugin = {
     },
   },
 };
+
+/**
+ * The form editor renders the viewer's components, whose hooks work only within one Preact. npm gives each of the two
+ * packages its own Preact 10, because the console's version 11 takes the shared place.
+ */
+export const formPreact: Plugin = {
+  name: "form-preact",
+  enforce: "pre",
+  resolveId: {
+    filter: { id: /^preact(\/|$)/ },
+    async handler(id, importer) {
+      if (!importer?.includes("/node_modules/@bpmn-io/form-js-editor/")) return null;
+      const owner = await this.resolve("@bpmn-io/form-js-viewer", importer);
+      return this.resolve(id, owner?.id);
+    },
+  },
+};

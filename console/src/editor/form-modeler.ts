@@ -41,8 +41,6 @@ function keepRows(layouter: { calculateLayout(parent: Field): void }): void {
 
 export async function open({ canvas, text, onChange }: Options): Promise<Modeler> {
   const schema = JSON.parse(text);
-  // The viewer's styles define their colours for this class, which the older editor does not set.
-  canvas.classList.add("bio-theme-parent");
   const editor = new FormEditor({ container: canvas, debounce: false });
   keepRows(editor.get("formLayouter"));
   try {
