@@ -13,8 +13,6 @@ import pytest
 from project import Project, package
 
 MAVEN = ["mvn", "-B", "-ntp", f"-Dmaven.repo.local={os.environ['MAVEN_REPOSITORY']}"]
-# The default version of Maven 3.8 does not read the POM in the jar.
-INSTALL_FILE = "org.apache.maven.plugins:maven-install-plugin:3.1.4:install-file"
 
 
 def pytest_configure():
@@ -47,7 +45,7 @@ def node(tmp_path_factory):
 @pytest.fixture(scope="session")
 def java(tmp_path_factory):
     project = Project(tmp_path_factory.mktemp("java"), "java")
-    project.run(*MAVEN, INSTALL_FILE, f"-Dfile={package('.jar')}")
+    project.run(*MAVEN, "install:install-file", f"-Dfile={package('.jar')}")
     temporary = f"-Djava.io.tmpdir={project.temporary}"
     project.skep = ["java", temporary, "-jar", package(".jar")]
     project.test = [*MAVEN, f'-DargLine="{temporary}"', "test"]

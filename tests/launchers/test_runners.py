@@ -11,7 +11,7 @@ from project import read_until
 # The processes of a killed runner end within milliseconds, but init may reap them later.
 EXIT_TIMEOUT_SECONDS = 30
 
-NEWEST = ["-Dcamunda.version=8.9.0-rc3", "-Djunit.version=6.0.3", "-Dspring-boot.version=4.0.10"]
+NEWEST = ["-Dcamunda.version=8.9.0-rc3", "-Djunit.version=6.1.3", "-Dspring-boot.version=4.2.1"]
 PARALLEL = [
     "-Djunit.jupiter.execution.parallel.enabled=true",
     "-Djunit.jupiter.execution.parallel.mode.default=concurrent",
@@ -38,8 +38,8 @@ def test_passes(project, options, summary, developer_env):
 @pytest.mark.parametrize(
     ("runner", "command"),
     [
-        ("jest@30.2.0", ["jest", "--testRegex=spec.cjs"]),
-        ("vitest@3.2.4", ["vitest", "run", "--globals", "spec.cjs"]),
+        ("jest@30.5.2", ["jest", "--testRegex=spec.cjs"]),
+        ("vitest@5.1.2", ["vitest", "run", "--globals", "spec.cjs"]),
     ],
 )
 def test_node_supports_other_runners(node, runner, command):
