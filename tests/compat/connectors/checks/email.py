@@ -249,11 +249,12 @@ def check_tls_is_verified_and_never_downgraded(world: MailWorld) -> None:
         skep.run(send(account, world.relay(smtp, tls).port, encryption)).completed()
     untrusted = world.relay(smtp, "smtp", "private").port
     contains(skep.run(send(account, untrusted, "TLS")).incident(), "--connectors-ca-file")
-    contains(skep.run(send(account, smtp, "TLS")).incident(), "STARTTLS")
+    refusing = world.relay(smtp, "refuse").port
+    contains(skep.run(send(account, refusing, "TLS")).incident(), "STARTTLS")
     for tls, encryption in [("imap", "STARTTLS"), ("implicit", "TLS")]:
         port = world.relay(account.port, tls).port
         equal(len(skep.run(action(account, "listEmailsImap", port, encryption)).result()), 2)
-    plain = action(account, "listEmailsImap", encryption="STARTTLS")
+    plain = action(account, "listEmailsImap", world.relay(account.port, "refuse").port, "STARTTLS")
     contains(skep.run(plain).incident(), "STARTTLS")
 
 

@@ -62,7 +62,9 @@ class Account:
 
 
 class Relay(socketserver.ThreadingTCPServer):
-    """Adds `implicit` TLS, or STARTTLS for `smtp` or `imap`, which GreenMail lacks.
+    """Adds `implicit` TLS, or STARTTLS for `smtp` or `imap`, with the suite's certificates.
+
+    With `refuse` it rejects STARTTLS, which GreenMail itself accepts.
 
     Once a client sends `cut`, it sets `was_cut`, and forwards nothing more on that connection.
     """
@@ -89,6 +91,8 @@ class Relay(socketserver.ThreadingTCPServer):
 
     def finish_request(self, client: socket.socket, _address: object) -> None:
         with suppress(OSError), socket.create_connection(("127.0.0.1", self.upstream)) as server:
+            if self.tls == "refuse":
+                return self.refuse(client, server.recv(1024))
             if self.tls in ("smtp", "imap"):
                 client.sendall(server.recv(1024))
                 if self.tls == "smtp":
@@ -101,6 +105,15 @@ class Relay(socketserver.ThreadingTCPServer):
                 client = self.context.wrap_socket(client, server_side=True)
             with client:
                 self.forward(client, server)
+
+    def refuse(self, client: socket.socket, greeting: bytes) -> None:
+        client.sendall(greeting)
+        is_imap = greeting.startswith(b"*")
+        while words := client.recv(1024).split():
+            if is_imap:
+                client.sendall(words[0] + b" BAD unknown command\r\n")
+            else:
+                client.sendall(b"250 relay\r\n" if words[0] == b"EHLO" else b"502 unknown\r\n")
 
     def forward(self, client: socket.socket, server: socket.socket) -> None:
         while ready := select.select([client, server], [], [], DEADLINE)[0]:
