@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use skep_env::Deadline;
 
 use crate::documents::{Documents, random};
-use crate::objects::{Objects, VersionVisitor, Visitor, if_found};
+use crate::objects::{Objects, VersionVisitor, Visitor};
 
 /// It is inside a folder that releases up to 0.1.4 tell operators to copy when they move a store.
 const IDENTITY: &str = "overflow/identity";
@@ -54,7 +54,7 @@ impl Identified {
         if self.verified.lock().as_deref() == Some(id) {
             return Ok(None);
         }
-        if if_found(self.objects.open(&marker))?.is_some() {
+        if self.objects.has_marker(&marker)? {
             *self.verified.lock() = self.mount().is_none().then(|| id.to_owned());
             return Ok(None);
         }
@@ -87,6 +87,11 @@ impl Objects for Identified {
     fn open(&self, key: &str) -> io::Result<Box<dyn Read + Send>> {
         let opened = self.objects.open(key);
         self.check().and(opened)
+    }
+
+    fn has_marker(&self, key: &str) -> io::Result<bool> {
+        let found = self.objects.has_marker(key);
+        self.check().and(found)
     }
 
     fn delete(&self, key: &str) -> io::Result<()> {

@@ -8,7 +8,7 @@ use data_encoding::HEXLOWER;
 
 use crate::documents::{Documents, random};
 use crate::limits::PROBES_MAX;
-use crate::objects::{Objects, if_found};
+use crate::objects::Objects;
 
 const PROBES: &str = "overflow/probes";
 
@@ -41,7 +41,7 @@ impl Documents {
     /// # Errors
     /// When the store fails.
     pub fn has_probe(&self, name: &str) -> io::Result<bool> {
-        Ok(if_found(self.objects.open(&format!("{PROBES}/{name}")))?.is_some())
+        self.objects.has_marker(&format!("{PROBES}/{name}"))
     }
 }
 

@@ -31,6 +31,14 @@ pub trait Objects: Send + Sync + std::fmt::Debug {
     /// `NotFound` if it does not exist.
     fn open(&self, key: &str) -> io::Result<Box<dyn Read + Send>>;
 
+    /// Whether an object exists, which may be empty. A bucket does not open those, because an upload reserves its key with one.
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    fn has_marker(&self, key: &str) -> io::Result<bool> {
+        Ok(if_found(self.open(key))?.is_some())
+    }
+
     /// Deletes an object, if it exists.
     ///
     /// # Errors

@@ -206,6 +206,10 @@ impl Objects for Bucket {
         Ok(Box::new(download))
     }
 
+    fn has_marker(&self, key: &str) -> io::Result<bool> {
+        Ok(self.occupant(key)?.is_some())
+    }
+
     fn delete(&self, key: &str) -> io::Result<()> {
         let (client, key) = (self.metadata.clone(), self.object_key(key));
         self.executor.run(async move { unless_missing(client.delete(&key).await).map(drop) })

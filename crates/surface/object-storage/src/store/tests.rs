@@ -228,6 +228,18 @@ fn a_reservation_is_empty_and_admits_only_its_own_document() {
     assert!(read == written);
 }
 
+#[test]
+fn the_identity_and_the_probes_of_a_document_store_are_found() {
+    let bucket = in_memory();
+    let marker = "overflow/identity/0123456789abcdef";
+    skep_documents::Objects::create(&bucket, marker, 0, &mut io::empty()).unwrap();
+    let documents = skep_documents::Documents::new(bucket);
+    assert_eq!(documents.mismatch("0123456789abcdef").unwrap(), None);
+    assert!(documents.mismatch("fedcba9876543210").unwrap().is_some());
+    let probes = [documents.add_probe().unwrap(), "7-absent".to_owned()];
+    assert_eq!(probes.map(|it| documents.has_probe(&it).unwrap()), [true, false]);
+}
+
 /// Release 393a4a5c reads any other content as a damaged document, which fails its backups.
 #[test]
 fn a_large_upload_writes_nothing_to_its_key_before_it_completes() {
