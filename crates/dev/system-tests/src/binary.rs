@@ -1,7 +1,9 @@
 //! The binary under test, for every test that starts processes of it.
 
 use std::path::PathBuf;
-use std::process::Command;
+use std::process::{Command, Stdio};
+
+use serde_json::Value;
 
 /// The binary that the variable names, or a debug build of this source.
 pub fn binary(variable: &str) -> PathBuf {
@@ -20,11 +22,13 @@ pub fn binary(variable: &str) -> PathBuf {
     // The features of the whole workspace, so that the artifacts of the tests are reused.
     let built = build
         .args(["build", "--quiet", "--locked", "--workspace", "--bin", "skep"])
-        .status()
+        .arg("--message-format=json-render-diagnostics")
+        .stderr(Stdio::inherit())
+        .output()
         .expect("cargo can be started");
-    assert!(built.success(), "the binary does not build");
-    // This test runs from `<target>/<profile>/deps`; cargo's own profile for builds is `debug`.
-    let test = std::env::current_exe().expect("this test has a path");
-    let target = test.ancestors().nth(3).expect("cargo put this test into its target folder");
-    target.join("debug").join("skep")
+    assert!(built.status.success(), "the binary does not build");
+    // The layout of the target folder changes between releases of cargo.
+    let messages = serde_json::Deserializer::from_slice(&built.stdout).into_iter::<Value>();
+    let binary = messages.flatten().find_map(|it| it["executable"].as_str().map(PathBuf::from));
+    binary.expect("cargo names the binary")
 }
