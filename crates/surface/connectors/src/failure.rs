@@ -7,6 +7,7 @@ use skep_feel::Value;
 use skep_http::Response;
 
 use crate::data::feel::{context, from_json};
+use crate::limits::OVERLOAD_BACKOFF;
 
 /// The error code of a call without a response, as Camunda's connector reports it.
 pub(crate) const NO_RESPONSE: &str = "408";
@@ -43,10 +44,13 @@ impl Failure {
         Self { is_permanent: true, ..Self::retryable(code, message) }
     }
 
-    /// Follows `Retry-After` of the response that has caused it, and waits at a rate limit. 529 is Anthropic's "overloaded".
+    /// The retry policy of all HTTP calls: follows `Retry-After`, pauses after overload even without that header, and waits
+    /// at a rate limit. 529 is Anthropic's "overloaded".
     pub(crate) fn paced_by(self, response: &Response) -> Self {
+        let is_overloaded = response.status == 429 || response.status.is_server_error();
+        let least = if is_overloaded { OVERLOAD_BACKOFF } else { Duration::ZERO };
         Self {
-            retry_after: response.retry_after().unwrap_or(self.retry_after),
+            retry_after: response.retry_after().unwrap_or(least),
             is_throttled: matches!(response.status.as_u16(), 429 | 529),
             ..self
         }

@@ -43,10 +43,10 @@ def check_job_error(world):
 
 
 def check_retries_and_resolution_keep_the_idempotency_key(world):
-    route = world.httpbin.route(*[reply({"why": "busy"}, 503)] * 3, reply({}))
+    route = world.httpbin.route(*[reply({"why": "busy"}, 409)] * 3, reply({}))
     instance = world.skep.call(route.url, retries=3, headers='={"Idempotency-Key": uuid()}')
     error = instance.error()
-    equal((error["code"], error["message"], len(route.requests)), ("503", "Service Unavailable", 3))
+    equal((error["code"], error["message"], len(route.requests)), ("409", "Conflict", 3))
     equal(error["variables"]["response"]["body"], {"why": "busy"})
     instance.resolve()
     instance.completed()
@@ -56,16 +56,19 @@ def check_retries_and_resolution_keep_the_idempotency_key(world):
 def check_backoff(world):
     start, minute = 2_000_000_000_000, 60_000
     with Skep(world.workspace, "--virtual-time", allow=[world.httpbin]) as skep:
-        skep.api("PUT", "clock", {"timestamp": start})
-        route = world.httpbin.route(reply({}, 500), reply({}))
-        instance = skep.call(route.url, retries=2, retryBackoff="PT1H")
-        until("the failure", lambda: "error" in instance.variables())
-        skep.api("PUT", "clock", {"timestamp": start + 59 * minute})
-        # A job that was due would be activated before this one.
-        skep.call(f"{world.httpbin.url}/get").completed()
-        equal(len(route.requests), 1)
-        skep.api("PUT", "clock", {"timestamp": start + 61 * minute})
-        instance.completed()
+        # Without a backoff of its own, a job still pauses after a server error.
+        for backoff, early, late in [("PT1H", 59 * minute, 61 * minute), (None, 4_000, 6_000)]:
+            skep.api("PUT", "clock", {"timestamp": start})
+            route = world.httpbin.route(reply({}, 500), reply({}))
+            instance = skep.call(route.url, retries=2, retryBackoff=backoff)
+            instance.first("variables", name="error")
+            skep.api("PUT", "clock", {"timestamp": start + early})
+            # A job that was due would be activated before this one.
+            skep.call(f"{world.httpbin.url}/get").completed()
+            equal(len(route.requests), 1)
+            start += late
+            skep.api("PUT", "clock", {"timestamp": start})
+            instance.completed()
 
 
 def check_a_rate_limit_is_awaited_without_a_retry(world):

@@ -136,7 +136,7 @@ fn rejection(response: &Response, body: &Value, cause: String, mask: &Mask) -> F
         ("body", packed::parse(&response.headers, &response.body, mask)),
     ]);
     let variables = Some(feel::context([("response", details)]));
-    let failure = upstream::rejection(failure, response);
+    let failure = failure.paced_by(response);
     // OpenAI also responds with 429 to an account without credit.
     let is_throttled = failure.is_throttled && body["error"]["code"] != "insufficient_quota";
     Failure { variables, is_throttled, ..failure }

@@ -1,13 +1,11 @@
-//! Upstream calls of the agent and the MCP client: timeouts, backoff under overload, and excerpts of responses.
+//! Upstream calls of the agent and the MCP client: timeouts, and excerpts of responses.
 
 use std::time::Duration;
 
 use http::StatusCode;
-use skep_http::Response;
 
 use crate::data::feel;
-use crate::failure::Failure;
-use crate::limits::{OVERLOAD_BACKOFF, QUOTE_CHARS_MAX};
+use crate::limits::QUOTE_CHARS_MAX;
 use crate::outbound::connector::input::Input;
 use crate::secrets::Mask;
 
@@ -15,14 +13,6 @@ use crate::secrets::Mask;
 pub(crate) fn timeout(input: &Input, path: &str, default: Duration) -> Result<Duration, String> {
     let given = input.text(path)?.map(|it| feel::duration(&format!("the input '{path}'"), &it));
     Ok(given.transpose()?.filter(|it| !it.is_zero()).unwrap_or(default))
-}
-
-/// The failure of a rejected request, with a pause after overload even if the response asks for none.
-pub(crate) fn rejection(failure: Failure, response: &Response) -> Failure {
-    let is_overloaded =
-        response.status == StatusCode::TOO_MANY_REQUESTS || response.status.is_server_error();
-    let retry_after = if is_overloaded { OVERLOAD_BACKOFF } else { Duration::ZERO };
-    Failure { retry_after, ..failure }.paced_by(response)
 }
 
 /// A status, with its reason phrase if it has one. Anthropic's 529 has none.

@@ -91,7 +91,7 @@ impl Link {
         let status = upstream::status_text(response.status);
         let message = format!("the MCP server responded with {status}: {}", response.text());
         let failure = Failure::retryable(response.status.as_str(), message);
-        self.fail(upstream::rejection(failure, response))
+        self.fail(failure.paced_by(response))
     }
 
     pub(super) fn request(&self, method: Method) -> Request {
