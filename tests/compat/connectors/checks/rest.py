@@ -54,6 +54,7 @@ def check_json_keeps_its_values(world):
 def check_request_bodies(world):
     equal(sent(world, {"a": None, "b": {"c": None}}, ignoreNullValues=True).json, {"b": {}})
     equal(sent(world, [1, 2]).json, [1, 2])
+    equal(sent(world, LATIN_XML, "text/xml").data, LATIN_XML.encode("latin-1"))
     equal(sent(world, '<a b="c">ü\n</a>', "text/xml").data.decode(), '<a b="c">ü\n</a>')
     form = sent(world, {"a": "x &y", "b": 2}, "application/x-www-form-urlencoded").form
     equal(form.to_dict(), {"a": "x &y", "b": "2"})

@@ -117,9 +117,19 @@ pub(crate) fn decode_form(headers: &HeaderMap, body: &[u8]) -> Option<Vec<(Strin
     body.split(|it| *it == b'&').filter(|it| !it.is_empty()).map(pair).collect()
 }
 
-/// Encodes text in the charset that `Content-Type` names, by default UTF-8.
+/// Encodes a body in the charset that `Content-Type` names, else in that of its XML declaration, else as UTF-8.
 pub(crate) fn encode(headers: &HeaderMap, text: &str) -> Result<Vec<u8>, String> {
-    let label = charset(headers).to_ascii_lowercase();
+    static DECLARATION: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"^<\?xml\s[^>]*?\sencoding\s*=\s*["']([\w.-]+)["']"#).expect("a valid pattern")
+    });
+    match (charset(headers), DECLARATION.captures(text)) {
+        ("", Some(declaration)) => encode_as(&declaration[1], text),
+        (label, _) => encode_as(label, text),
+    }
+}
+
+fn encode_as(label: &str, text: &str) -> Result<Vec<u8>, String> {
+    let label = label.to_ascii_lowercase();
     let units = text.encode_utf16();
     // `encoding_rs` follows browsers: it writes no UTF-16, and takes ASCII and Latin-1 for windows-1252.
     let bytes: Option<Vec<u8>> =
@@ -154,8 +164,9 @@ pub(crate) fn encode(headers: &HeaderMap, text: &str) -> Result<Vec<u8>, String>
 
 /// Like [`form`], in the charset that `Content-Type` names.
 pub(crate) fn encode_form(headers: &HeaderMap, object: &Value) -> Result<String, String> {
-    let escaped =
-        |text: &str| encode(headers, text).map(|it| percent_encode(&it, RESERVED).to_string());
+    let escaped = |text: &str| {
+        encode_as(charset(headers), text).map(|it| percent_encode(&it, RESERVED).to_string())
+    };
     let mut fields = Vec::new();
     for (name, value) in pairs(object) {
         fields.push(format!("{}={}", escaped(name)?, escaped(&plain(value))?));
@@ -280,6 +291,20 @@ mod tests {
         for charset in ["ISO-8859-1", "ISO-8859-2", "ISO-8859-9", "UTF-32", "US-ASCII", "unknown"] {
             assert!(encode(&of(charset), "€").is_err(), "{charset}");
         }
+    }
+
+    #[test]
+    fn xml_is_sent_as_it_declares_unless_a_charset_is_given() {
+        let sent = |media_type: &str, declared: &str, content: &str| {
+            let headers = headers(&serde_json::json!({"content-type": media_type})).unwrap();
+            encode(&headers, &format!("<?xml version='1.0' encoding='{declared}'?><a>{content}"))
+        };
+        assert!(sent("text/xml", "ISO-8859-1", "ö").unwrap().ends_with(b">\xf6"));
+        assert!(sent("text/xml", "utf-16", "ö").unwrap().starts_with(b"\xfe\xff\0<"));
+        assert!(
+            sent("text/xml; charset=UTF-8", "ISO-8859-1", "ö").unwrap().ends_with(b">\xc3\xb6")
+        );
+        assert!(sent("text/xml", "ISO-8859-1", "€").unwrap_err().contains("'iso-8859-1'"));
     }
 
     #[test]
