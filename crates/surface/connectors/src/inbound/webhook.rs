@@ -255,6 +255,7 @@ impl Attempt<'_> {
             let command = webhook.correlation.command(definition, &event.json, &created);
             let command = command.map_err(Rejection::unprocessable)?;
             webhook.check_losses(&event, &command).map_err(Rejection::unprocessable)?;
+            command.delete_unused(api, &created).await;
             execute(command, api).await
         };
         let outcome = submit.await;

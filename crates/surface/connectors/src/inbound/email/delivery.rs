@@ -279,8 +279,9 @@ impl<'a> Delivery<'a> {
             self.mail.delete_attachments(&api).await;
         }
         stored?;
-        let Command { path, mut body } =
-            correlation.command(definition, &self.mail.json, &created)?;
+        let command = correlation.command(definition, &self.mail.json, &created)?;
+        command.delete_unused(&api, &created).await;
+        let Command { path, mut body } = command;
         if sets_business_id {
             body["businessId"] = json!(self.id);
         }

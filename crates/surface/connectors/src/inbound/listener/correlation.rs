@@ -34,6 +34,15 @@ pub(crate) struct Command {
     pub(crate) body: Value,
 }
 
+impl Command {
+    /// Deletes the new documents whose id is in none of its variables.
+    pub(crate) async fn delete_unused(&self, api: &Api, created: &Created) {
+        if !created.references().is_empty() {
+            documents::delete(api, &created.unreferenced(&self.body.to_string())).await;
+        }
+    }
+}
+
 impl Correlation {
     pub(crate) fn read(properties: &mut Properties<'_>) -> Result<Self, String> {
         let inbound = properties.inbound;
