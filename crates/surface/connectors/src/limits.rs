@@ -149,7 +149,7 @@ pub(crate) const MAIL_BUFFER_BYTES: usize = 64 * 1024 * 1024;
 /// MIME parts of a mail that are decoded; each attachment costs a durable write. A mail with more has its source attached.
 pub(crate) const MAIL_PARTS_MAX: usize = 100;
 
-/// Levels of nested MIME parts that are decoded. Each level scans the mail once more, and real mails have about four.
+/// Levels of nested MIME parts that are decoded. Real mails have about four.
 pub(crate) const MAIL_DEPTH_MAX: usize = 10;
 
 /// Bytes of the headers of a mail or part that are decoded. Mail servers reject less than this.

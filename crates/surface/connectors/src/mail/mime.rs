@@ -1,13 +1,13 @@
 //! Splits a mail into headers, bodies and attachments.
 //!
-//! `mail-parser` decodes headers, charsets and quoted-printable. The parts are split here, under the limits of `limits.rs`.
+//! `mail-parser` splits the parts and decodes them. This module adds a fallback to Latin-1, where it would lose characters,
+//! and keeps the source of a damaged mail.
 
 use std::borrow::Cow;
 
 use bytes::Bytes;
-use data_encoding::BASE64_MIME_PERMISSIVE;
 use mail_parser::decoders::charsets::charset_decoder;
-use mail_parser::{Encoding, HeaderForm, MessageParser};
+use mail_parser::{HeaderForm, MessageParser, MessagePart, PartFlags};
 
 use crate::data::file::File;
 use crate::limits::{MAIL_DEPTH_MAX, MAIL_HEAD_BYTES_MAX, MAIL_PARTS_MAX};
@@ -26,7 +26,6 @@ pub(super) struct Head {
     /// In lower case, without parameters.
     media_type: Option<String>,
     charset: Option<String>,
-    boundary: Option<String>,
     file_name: Option<String>,
     is_attachment: bool,
 }
@@ -35,10 +34,6 @@ pub(super) struct Head {
 fn guess(bytes: &[u8]) -> Cow<'_, str> {
     let latin = |_| encoding_rs::WINDOWS_1252.decode_without_bom_handling(bytes).0;
     str::from_utf8(bytes).map_or_else(latin, Cow::Borrowed)
-}
-
-fn lines(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
-    bytes.split_inclusive(|it| *it == b'\n')
 }
 
 impl Head {
@@ -64,7 +59,6 @@ impl Head {
             media_type: content_type
                 .and_then(|it| Some(format!("{}/{}", it.ctype(), it.subtype()?).to_lowercase())),
             charset: parameter("charset").map(|it| it.to_lowercase()),
-            boundary: parameter("boundary"),
             // A sender must not choose the directory in which a worker saves the file (RFC 2183, section 2.3).
             file_name: part.attachment_name().map(|it| it.replace(['/', '\\'], "_")),
             is_attachment: part.content_disposition().is_some_and(|it| it.is_attachment()),
@@ -83,7 +77,6 @@ pub(super) struct Content {
     pub(super) plain: Vec<String>,
     pub(super) html: Vec<String>,
     pub(super) files: Vec<File>,
-    parts: usize,
     /// Something could not be decoded, or is beyond a limit.
     is_damaged: bool,
 }
@@ -91,7 +84,17 @@ pub(super) struct Content {
 /// Accepts any bytes. If it cannot represent all of them, the last file is the source itself.
 pub(super) fn parse(source: Bytes) -> (Head, Content) {
     let mut content = Content::default();
-    let head = content.add(&source, 0);
+    // Its depth includes the mail itself. A forwarded mail stays one attachment.
+    let parser = MessageParser::new().max_depth(MAIL_DEPTH_MAX + 1).max_encoded_nesting(0);
+    let message = parser.parse(&source);
+    let head = {
+        let mut parts = message.iter().flat_map(|it| it.root_part().message().parts());
+        let head = parts.next().map(|it| content.add(it));
+        parts.by_ref().take(MAIL_PARTS_MAX - 1).for_each(|it| drop(content.add(it)));
+        content.is_damaged |= head.is_none() || parts.next().is_some();
+        head.unwrap_or_default()
+    };
+    drop(message);
     if content.is_damaged {
         content.files.push(File::new(ORIGINAL, "message/rfc822", source));
     }
@@ -100,22 +103,27 @@ pub(super) fn parse(source: Bytes) -> (Head, Content) {
 
 impl Content {
     /// Adds a part, and returns its headers.
-    fn add(&mut self, source: &[u8], depth: usize) -> Head {
-        let is_header = |line: &&[u8]| !matches!(*line, b"\r\n" | b"\n");
-        let (head, rest) =
-            source.split_at(lines(source).take_while(is_header).map(<[u8]>::len).sum());
-        let body = &rest[lines(rest).next().map_or(0, <[u8]>::len)..];
-        self.is_damaged |= head.len() > MAIL_HEAD_BYTES_MAX
-            || lines(head).any(|it| !it.contains(&b':') && !matches!(it, [b' ' | b'\t', ..]));
+    fn add(&mut self, part: MessagePart<'_>) -> Head {
+        let damage = PartFlags::MISSING_DELIMITER
+            | PartFlags::FALLBACK_DELIMITER
+            | PartFlags::UNTERMINATED
+            | PartFlags::LIMIT_REACHED
+            | PartFlags::HEADER_LIMIT;
+        let head = part.raw_headers();
+        let is_header =
+            |it: &[u8]| it.contains(&b':') || matches!(it, [] | [b' ' | b'\t' | b'\r', ..]);
+        self.is_damaged |= part.flags().intersects(damage)
+            || head.len() > MAIL_HEAD_BYTES_MAX
+            || !head.split(|it| *it == b'\n').all(is_header);
         let head = Head::parse(head);
         let media_type = head.media_type.as_deref().unwrap_or("text/plain");
         let is_body = !head.is_attachment && head.file_name.is_none();
-        self.parts += 1;
         if media_type.starts_with("multipart/") {
-            self.add_parts(body, head.boundary.as_deref().unwrap_or_default(), depth + 1);
+            self.is_damaged |= part.children().len() == 0;
             return head;
         }
-        let bytes = self.decode(body, head.get("Content-Transfer-Encoding").unwrap_or_default());
+        let (bytes, problems) = part.decoded_checked();
+        self.is_damaged |= !problems.is_empty();
         if is_body && matches!(media_type, "text/plain" | "text/html") {
             let text = self.text(&bytes, head.charset.as_deref().unwrap_or_default());
             if media_type == "text/html" { &mut self.html } else { &mut self.plain }.push(text);
@@ -123,60 +131,6 @@ impl Content {
             self.files.push(file(&head, media_type, bytes.into_owned()));
         }
         head
-    }
-
-    fn add_parts(&mut self, body: &[u8], boundary: &str, depth: usize) {
-        let (mut start, mut at) = (None, 0);
-        for line in lines(body) {
-            let end = at;
-            at += line.len();
-            let rest = line.strip_prefix(b"--").and_then(|it| it.strip_prefix(boundary.as_bytes()));
-            let Some(rest @ (b"" | b"--")) = rest.map(<[u8]>::trim_ascii_end) else { continue };
-            if let Some(start) = start.replace(at) {
-                // The line break before a delimiter belongs to it.
-                let part = &body[start..end];
-                let part = part.strip_suffix(b"\r\n").or(part.strip_suffix(b"\n")).unwrap_or(part);
-                self.add_within_limits(part, depth);
-                if !rest.is_empty() {
-                    return;
-                }
-            }
-        }
-        // The last delimiter is missing.
-        self.is_damaged = true;
-        if let Some(start) = start {
-            self.add_within_limits(&body[start..], depth);
-        }
-    }
-
-    fn add_within_limits(&mut self, part: &[u8], depth: usize) {
-        if self.parts < MAIL_PARTS_MAX && depth <= MAIL_DEPTH_MAX {
-            self.add(part, depth);
-        } else {
-            self.is_damaged = true;
-        }
-    }
-
-    /// Undoes the transfer encoding; the bytes stay as they are if that fails.
-    fn decode<'a>(&mut self, body: &'a [u8], encoding: &str) -> Cow<'a, [u8]> {
-        let decoded = match encoding.to_lowercase().as_str() {
-            "" | "7bit" | "8bit" | "binary" => return body.into(),
-            "quoted-printable" => {
-                // An `=` that starts no escape stays (RFC 2045, section 6.7).
-                let (bytes, is_malformed) = Encoding::QuotedPrintable.decode_checked(body);
-                self.is_damaged |= is_malformed;
-                return bytes;
-            }
-            "base64" => {
-                let mut symbols: Vec<u8> =
-                    body.iter().copied().filter(|it| !it.is_ascii_whitespace()).collect();
-                symbols.resize(symbols.len().next_multiple_of(4), b'=');
-                BASE64_MIME_PERMISSIVE.decode(&symbols).ok()
-            }
-            _ => None,
-        };
-        self.is_damaged |= decoded.is_none();
-        decoded.map_or(body.into(), Cow::Owned)
     }
 
     fn text(&mut self, bytes: &[u8], charset: &str) -> String {

@@ -57,7 +57,7 @@ fn a_damaged_mail_has_what_can_be_read_and_its_source() {
         (&b"no headers at all"[..], ""),
         (b"Subject: a\r\n\r\nK\xf6ln", "Köln"),
         (b"Content-Type: text/plain; charset=utf-8\r\n\r\n\xc3\xbc\xff", "ü\u{fffd}"),
-        (b"Content-Transfer-Encoding: base64\r\n\r\n?!", "?!"),
+        (b"Content-Transfer-Encoding: base64\r\n\r\naG?k=", "hi"),
         (b"Content-Transfer-Encoding: x-uuencode\r\n\r\nbegin", "begin"),
         (b"Content-Type: multipart/mixed\r\n\r\nno parts", ""),
         (
@@ -81,6 +81,20 @@ fn parts_depth_and_headers_are_limited() {
     assert_eq!(names(&content("A: b\r\n".repeat(MAIL_HEAD_BYTES_MAX / 4))), [ORIGINAL]);
     let forwarded = content("Content-Type: message/rfc822\r\n\r\n".repeat(10_000));
     assert_eq!(names(&forwarded), ["attachment.eml"]);
+}
+
+#[test]
+fn the_parts_of_a_forwarded_mail_do_not_count() {
+    let inner = format!("{MIXED}{}--b--", "--b\r\n\r\nx\r\n".repeat(2 * MAIL_PARTS_MAX));
+    let content = content(format!(
+        "Content-Type: multipart/mixed; boundary=a\r\n\r\n--a\r\nContent-Type: message/rfc822\r\n\r\n{inner}\r\n\
+         --a\r\n\r\nlast\r\n--a--"
+    ));
+    assert_eq!(
+        (content.plain.concat(), names(&content)),
+        ("last".to_owned(), vec!["attachment.eml"])
+    );
+    assert_eq!(content.files[0].content, inner);
 }
 
 #[test]
