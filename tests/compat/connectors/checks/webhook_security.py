@@ -52,6 +52,33 @@ def check_hmac_scopes(world):
         skep.deliver(path, code, data=fields, headers=signed(f"{url}a1bx y"))
 
 
+def check_hmac_of_the_url_and_json(world):
+    skep = world.skep
+    path, _ = skep.listen(HMAC | {"hmacScopes": ["BODY", "URL"]})
+    for body, text, code in [
+        ('{"b": "x y", "a": "1"}', "a1bx y", 200),
+        ('[1, "a"]', '[1,"a"]', 200),
+        ('{"a": 1}', "a1", 401),
+    ]:
+        headers = signed(f"{skep.url}/inbound/{path}{text}") | {"Content-Type": "application/json"}
+        skep.deliver(f"{path}?unsigned=1", code, data=body, headers=headers)
+
+
+def check_a_challenge_needs_credentials_but_no_signature(world):
+    skep = world.skep
+    expression = "=if request.params.nonce != null then {body: request.params.nonce} else null"
+    inbound = HMAC | {"verificationExpression": expression}
+    path, definition = skep.listen(inbound)
+    equal(skep.deliver(f"{path}?nonce=n1", method="GET").text, "n1")
+    for body in [BODY, "{"]:
+        skep.deliver(path, 401, data=body, headers={"Content-Type": "application/json"})
+    equal(skep.instances(definition), [])
+    skep.trigger(path, data=BODY, headers=signed(BODY))
+    path, _ = skep.listen(inbound | prefixed("auth", type="BASIC", username="a", password=SECRET))
+    skep.deliver(f"{path}?nonce=n1", 401)
+    skep.deliver(f"{path}?nonce=n1", auth=("a", TOKEN))
+
+
 def check_hmac_timestamp(world):
     path, _ = world.skep.listen(
         HMAC | {"hmacScopes": ["TIMESTAMP", "BODY"], "hmacTimestampHeader": "Time"}
@@ -117,6 +144,12 @@ def check_api_key(world):
         world.skep.deliver(path, 401, headers=headers)
     event = world.skep.trigger(path, headers=bearer(TOKEN)).completed()["event"]
     equal(event["request"]["headers"]["authorization"], "Bearer ***")
+    path, _ = world.skep.listen(
+        prefixed("auth", type="APIKEY", apiKey=SECRET, apiKeyLocator="=request.body.pin")
+    )
+    world.skep.deliver(path, 401, json={})
+    event = world.skep.trigger(path, json={"pin": TOKEN}).completed()["event"]
+    equal(event["request"]["body"], {"pin": "***"})
 
 
 def check_jwt(world):
@@ -153,6 +186,11 @@ def check_jwt(world):
 def check_misconfigured_webhook_accepts_nothing(world):
     for inbound in [
         HMAC | {"hmacSecret": "{{secrets.ABSENT}}"},
+        HMAC | {"hmacScopes": ["URL"]},
+        HMAC | {"hmacScopes": ["BODY", "BODY"]},
+        HMAC | {"hmacScopes": ["TIMESTAMP"]},
+        HMAC | {"hmacScopes": ["TIMESTAMP"], "hmacTimestampHeader": "signature"},
+        HMAC | {"hmacScopes": ["TIMESTAMP"], "hmacTimestampHeader": "T", "hmacTolerance": "PT0S"},
         {"auth.type": "MAGIC"},
         {"auth.type": "BASIC"},
         {"hmacSecret": SECRET, "hmacHeader": "Signature"},

@@ -57,13 +57,24 @@ impl Hmac {
         let timestamp = match header.as_str() {
             STRIPE => Some(STRIPE.to_owned()),
             SLACK => Some("x-slack-request-timestamp".to_owned()),
-            _ if has_timestamp => Some(properties.required("inbound.hmacTimestampHeader")?),
+            _ if has_timestamp => match properties.required("inbound.hmacTimestampHeader")? {
+                name if name.eq_ignore_ascii_case(&header) => {
+                    return Err(
+                        "inbound.hmacTimestampHeader has to differ from inbound.hmacHeader"
+                            .to_owned(),
+                    );
+                }
+                name => Some(name),
+            },
             _ => None,
         };
         let tolerance =
             if timestamp.is_some() { properties.text("inbound.hmacTolerance")? } else { None };
         let tolerance =
             feel::duration("inbound.hmacTolerance", tolerance.as_deref().unwrap_or("PT5M"))?;
+        if tolerance.as_secs() == 0 {
+            return Err("inbound.hmacTolerance has to be at least PT1S".to_owned());
+        }
         let scopes = match names.join(" ").as_str() {
             "" | "BODY" => Scopes::Body,
             "PARAMETERS URL" => Scopes::UrlAndParameters,
