@@ -48,3 +48,14 @@ def check_correlate_needs_a_receiver(world):
 def check_secrets_are_rejected(world):
     task = send(bpmn.unique(), variables={"a": "{{secrets.TOKEN}}"})
     contains(world.skep.run(task).incident(), "secrets")
+
+
+def check_tenant_and_timeout(world):
+    def run(variables=None, **inputs):
+        task = bpmn.task(bpmn.SEND_MESSAGE, messageName=bpmn.unique(), **inputs)
+        return world.skep.run(task, **variables or {})
+
+    equal(run(tenantId="<default>", requestTimeout="PT1M").result()["tenantId"], "<default>")
+    contains(run(tenantId="other").incident(), "the tenant of the process")
+    contains(run(requestTimeout="soon").incident(), "requestTimeout")
+    run({"tenantId": "a customer", "requestTimeout": "soon"}).completed()

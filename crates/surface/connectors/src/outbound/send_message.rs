@@ -10,6 +10,10 @@ use crate::cluster::api::Retry;
 use crate::data::feel;
 use crate::declaration;
 use crate::failure::Failure;
+use crate::limits::CALL_TIMEOUT;
+
+const TENANT: &str = "tenantId";
+const TIMEOUT: &str = "requestTimeout";
 
 pub(super) struct SendMessage;
 
@@ -18,11 +22,21 @@ impl Connector for SendMessage {
     fn descriptor(&self) -> Descriptor {
         let plain =
             Descriptor::new(skep_bpmn::connectors::SEND_MESSAGE, declaration::message::SETTINGS);
-        Descriptor { has_helpers: true, ..plain }
+        Descriptor { has_helpers: true, variables: &[TENANT, TIMEOUT], ..plain }
     }
 
-    fn reads_model(&self, _job: &Job) -> bool {
-        false
+    fn reads_model(&self, job: &Job) -> bool {
+        [TENANT, TIMEOUT].iter().any(|it| job.variables.get().contains(it))
+    }
+
+    fn resolve(&self, call: &Call<'_>, mut input: Input) -> Result<Input, String> {
+        // Many processes have variables of these names for their own purposes.
+        for name in [TENANT, TIMEOUT] {
+            if call.mappings().iter().all(|(target, _)| target.trim() != name) {
+                input.0[name] = serde_json::Value::Null;
+            }
+        }
+        Ok(input)
     }
 
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<Value, Failure> {
@@ -33,6 +47,11 @@ impl Connector for SendMessage {
             );
         }
         let tenant_id = &call.job.tenant_id;
+        // The runtime is a member of all tenants that it serves, and a model must not reach the others.
+        if input.text(TENANT)?.is_some_and(|it| it.trim() != tenant_id) {
+            return Err(invalid(TENANT, "empty, or the tenant of the process").into());
+        }
+        let timeout = input.duration(TIMEOUT)?.filter(|it| !it.is_zero()).unwrap_or(CALL_TIMEOUT);
         let mut message = json!({
             "name": input.required("messageName")?, "correlationKey": input.text("correlationKey")?,
             "variables": input.context("variables")?, "tenantId": tenant_id,
@@ -51,7 +70,11 @@ impl Connector for SendMessage {
             }
             Some(_) => return Err(invalid("correlationType.type", "publish or correlate").into()),
         };
-        match call.shared.api.retrying(Retry::IfNotApplied).post(path, &message).await {
+        let api = call.shared.api.retrying(Retry::IfNotApplied);
+        let sent = tokio::time::timeout(timeout, api.post(path, &message)).await;
+        match sent
+            .map_err(|_| Failure::no_response(format!("the message timed out after {timeout:?}")))?
+        {
             Err(error) if error.is_duplicate => {
                 Ok(feel::from_json(&json!({"messageKey": null, "tenantId": tenant_id})))
             }
