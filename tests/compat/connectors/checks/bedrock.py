@@ -113,13 +113,25 @@ def check_api_key_and_json_response(world):
     equal(model.route.requests[0].headers["Authorization"], f"Bearer {TOKEN}")
 
 
+def check_custom_request_parts(world):
+    model = Bedrock(world.httpbin, response([{"text": "ok"}], "end_turn"))
+    guardrail = {"guardrailIdentifier": "g1", "guardrailVersion": "1"}
+    parts = {"headers": {"Team": "x"}, "queryParameters": {"v": 1}}
+    parts["bodyProperties"] = {"guardrailConfig": guardrail}
+    world.skep.run(model.task(**prefixed("provider.bedrock", **parts))).completed()
+    (request,) = model.route.requests
+    equal((model.validated()[0]["guardrailConfig"], request.headers["Team"]), (guardrail, "x"))
+    verify_signature(f"{model.url}/model/{MODEL_ID.replace(':', '%3A')}/converse?v=1", request)
+
+
 def check_failures_name_their_cause(world):
     for turn, cause in [
         (
             reply({"message": "No access to the model"}, 403),
             "403 Forbidden: No access to the model",
         ),
-        (response([{"text": "No"}], "guardrail_intervened"), "MODEL_RESPONSE_CONTENT_FILTERED"),
+        (response([{"text": "No"}], "content_filtered"), "MODEL_RESPONSE_CONTENT_FILTERED"),
+        (response([{"text": "No"}], "guardrail_intervened"), "MODEL_RESPONSE_GUARDRAIL_INTERVENED"),
         (response([{"text": "Half"}], "malformed_model_output"), "'malformed_model_output'"),
     ]:
         contains(world.skep.run(Bedrock(world.httpbin, turn).task()).incident(), cause)

@@ -145,7 +145,9 @@ impl Agent {
             .map(Input)
             .map_err(|error| format!("the input cannot be read: {error}"))?;
         settings::reject_secret_in_prompt(&job.custom_headers, &variables, &input)?;
-        let (provider, settings) = (Provider::read(&input)?, Settings::read(&input)?);
+        let provider = Provider::read(&input)
+            .map_err(|cause| Failure::permanent("UNSUPPORTED_MODEL_CONFIGURATION", cause))?;
+        let settings = Settings::read(&input)?;
         self.known.check_input(&input, &|path| provider::is_leftover(&provider.name, path))?;
         let (context, results, tools) = if self.is_sub_process {
             let elements = variables.get("adHocSubProcessElements");

@@ -54,6 +54,7 @@ pub(crate) enum Finish {
     ToolExecution,
     Length,
     ContentFilter,
+    Guardrail,
     ContextWindowExceeded,
     /// An error, or an unknown reason. The response may be broken off.
     Other(String),
@@ -116,6 +117,10 @@ impl Reply {
             Finish::ContentFilter => Failure::permanent(
                 "MODEL_RESPONSE_CONTENT_FILTERED",
                 "the model or its provider refused to respond; change the prompt",
+            ),
+            Finish::Guardrail => Failure::permanent(
+                "MODEL_RESPONSE_GUARDRAIL_INTERVENED",
+                "a guardrail of the provider has blocked the response; change the prompt or the guardrail",
             ),
             Finish::ContextWindowExceeded => {
                 window_exceeded("the conversation exceeds the model's context window")

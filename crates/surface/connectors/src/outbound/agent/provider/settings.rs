@@ -46,6 +46,7 @@ pub(crate) const INPUTS: Names = &[
     ("provider.anthropic.api.messages", ANTHROPIC_PARAMETERS),
     ("provider.anthropic.model.parameters", ANTHROPIC_PARAMETERS),
     ("provider.bedrock", "region endpoint model.model timeouts.timeout *Credential"),
+    ("provider.bedrock", "headers queryParameters bodyProperties"),
     ("provider.bedrock.authentication", "type accessKey secretKey apiKey"),
     ("provider.bedrock.model.parameters", "maxTokens temperature topP promptCaching.enabled"),
 ];

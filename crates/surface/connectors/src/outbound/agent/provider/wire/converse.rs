@@ -101,7 +101,8 @@ pub(super) fn decode(body: &Value) -> Option<Decoded> {
         finish: match body["stopReason"].as_str()? {
             "end_turn" | "tool_use" | "stop_sequence" => Finish::Stop,
             "max_tokens" => Finish::Length,
-            "guardrail_intervened" | "content_filtered" => Finish::ContentFilter,
+            "content_filtered" => Finish::ContentFilter,
+            "guardrail_intervened" => Finish::Guardrail,
             "model_context_window_exceeded" => Finish::ContextWindowExceeded,
             other => Finish::Other(other.to_owned()),
         },
