@@ -15,10 +15,11 @@ SECRET = "{{secrets.TOKEN}}"
 def check_spellings_and_unchanged_result(world):
     route = world.httpbin.route()
     body = {"a": ["<{{ secrets.TOKEN }}>"], "old": "secrets.TOKEN"}
+    body["prose"] = prose = "Renew secrets.TOKEN soon"
     echo = world.skep.call(route.url, "POST", body=body, queryParameters={"q": SECRET}).result()[
         "body"
     ]
-    equal(route.requests[0].json, {"a": [f"<{TOKEN}>"], "old": TOKEN})
+    equal(route.requests[0].json, {"a": [f"<{TOKEN}>"], "old": TOKEN, "prose": prose})
     equal(echo["json"], route.requests[0].json)
     equal(echo["args"], {"q": TOKEN})
 

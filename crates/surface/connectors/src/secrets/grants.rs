@@ -3,11 +3,12 @@
 //! A job's input mixes the model's text with process data. A placeholder counts only in the field where the model has it,
 //! and only as often, so that data cannot move a secret elsewhere.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use skep_feel::Expression;
 
+use super::credentials::is_credential_name;
 use super::{Substitution, placeholders};
 
 /// The key that makes an object a call of an intrinsic function.
@@ -50,12 +51,18 @@ impl Repeated {
 
 type Counts = BTreeMap<String, usize>;
 
-/// The secrets and calls that a field's own text names.
+/// The secrets and calls that a field's own text names. A secret that it only mentions in prose is not among them. The
+/// model's text decides that, so process data cannot change it.
 fn named(path: &[String], strings: &[String]) -> Counts {
     let calls =
         path.last().into_iter().chain(strings).filter(|it| *it == FUNCTION_KEY).map(|_| CALL);
+    // A credential has no prose, whatever its scheme is called.
+    let is_credential = path.last().is_some_and(|it| it == "headers" || is_credential_name(it));
+    let all = || strings.iter().flat_map(|it| placeholders(it));
+    let references = all().filter(|it| is_credential || !it.is_mention);
+    let referenced: BTreeSet<_> = references.map(|it| it.name).collect();
     let mut counts = Counts::new();
-    for name in strings.iter().flat_map(|it| placeholders(it)).map(|it| it.name).chain(calls) {
+    for name in all().map(|it| it.name).filter(|it| referenced.contains(it)).chain(calls) {
         *counts.entry(name.to_owned()).or_default() += 1;
     }
     counts

@@ -3,6 +3,7 @@
 mod credentials;
 mod grants;
 mod mask;
+mod prose;
 mod resolved;
 #[cfg(test)]
 mod tests;
@@ -61,6 +62,8 @@ struct Placeholder<'a> {
     has_braces: bool,
     /// It has `camunda.` in front.
     is_of_cluster: bool,
+    /// It has the deprecated form, and is a word of a sentence.
+    is_mention: bool,
 }
 
 fn all_placeholders(text: &str) -> impl Iterator<Item = Placeholder<'_>> {
@@ -69,11 +72,14 @@ fn all_placeholders(text: &str) -> impl Iterator<Item = Placeholder<'_>> {
             .expect("a valid pattern")
     });
     PATTERN.captures_iter(text).filter_map(|found| {
+        let (range, has_braces) = (found.get(0)?.range(), found.get(2).is_some());
+        let is_of_cluster = found.get(1).or(found.get(3)).is_some();
         Some(Placeholder {
-            range: found.get(0)?.range(),
             name: found.get(2).or(found.get(4))?.as_str(),
-            has_braces: found.get(2).is_some(),
-            is_of_cluster: found.get(1).or(found.get(3)).is_some(),
+            is_mention: !has_braces && !is_of_cluster && prose::is_mention(text, &range),
+            range,
+            has_braces,
+            is_of_cluster,
         })
     })
 }
@@ -81,19 +87,6 @@ fn all_placeholders(text: &str) -> impl Iterator<Item = Placeholder<'_>> {
 /// The placeholders in a job's input. The gateway has resolved the model's `camunda.secrets`, so any that are left are data.
 fn placeholders(text: &str) -> impl Iterator<Item = Placeholder<'_>> {
     all_placeholders(text).filter(|it| !it.is_of_cluster)
-}
-
-/// Whether a text has a word, other than the scheme of an `Authorization` header.
-fn is_prose(text: &str) -> bool {
-    const SCHEMES: [&str; 5] = ["apikey", "basic", "bearer", "bot", "token"];
-    let is_word = |it: &str| {
-        it.contains(char::is_lowercase)
-            && it.chars().all(char::is_alphabetic)
-            && !SCHEMES.iter().any(|scheme| it.eq_ignore_ascii_case(scheme))
-    };
-    // Some scripts have no spaces.
-    text.contains(|it: char| it.is_alphabetic() && !it.is_ascii())
-        || text.split_whitespace().any(|it| is_word(it.trim_end_matches([',', '.', ':', '!', '?'])))
 }
 
 /// Substitutes the secrets of one tenant, and remembers their values.
@@ -114,13 +107,16 @@ impl Substitution<'_> {
         self.replace(text, escape, |it| Ok(!it.is_of_cluster && is_granted(it.name)?))
     }
 
-    /// Replaces every placeholder, of both stores, in the model's own text.
-    pub(crate) fn apply_to_model(
-        &mut self,
-        text: &str,
-        escape: fn(&str) -> String,
-    ) -> Result<String, String> {
-        self.replace(text, escape, |_| Ok(true))
+    /// Replaces every placeholder, of both stores, in a setting of the model.
+    pub(crate) fn apply_to_model(&mut self, text: &str) -> Result<String, String> {
+        self.replace(text, str::to_owned, |_| Ok(true))
+    }
+
+    /// The same in a FEEL expression, whose strings may be prose. The keywords around a string are no words of it.
+    pub(crate) fn apply_to_expression(&mut self, source: &str) -> Result<String, String> {
+        let escape = |it: &str| it.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
+        let parts = source.split_inclusive('"');
+        parts.map(|part| self.replace(part, escape, |it| Ok(!it.is_mention))).collect()
     }
 
     /// It makes one pass, so a value is never searched for placeholders.
@@ -131,12 +127,12 @@ impl Substitution<'_> {
         mut is_granted: impl FnMut(&Placeholder<'_>) -> Result<bool, String>,
     ) -> Result<String, String> {
         let (mut result, mut end) = (String::new(), 0);
-        let is_prose = LazyCell::new(|| is_prose(text));
+        let has_word = LazyCell::new(|| prose::has_word(text));
         for placeholder in all_placeholders(text) {
             if !is_granted(&placeholder)? {
                 continue;
             }
-            let Placeholder { range, name, has_braces, is_of_cluster } = placeholder;
+            let Placeholder { range, name, has_braces, is_of_cluster, .. } = placeholder;
             let store = if is_of_cluster { &self.secrets.cluster } else { &self.secrets.own };
             match store.get(self.tenant, name)? {
                 Some(value) => {
@@ -145,10 +141,10 @@ impl Substitution<'_> {
                     result += &escape(&value);
                     end = range.end;
                 }
-                // As in `https://secrets.example.com`, or in a sentence.
+                // As in `https://secrets.example.com`, or in HTML text.
                 None if !has_braces
                     && range.len() < text.len()
-                    && (name.contains(char::is_lowercase) || *is_prose) => {}
+                    && (name.contains(char::is_lowercase) || *has_word) => {}
                 None => return Err(store.missing(self.tenant, name, "the connectors")),
             }
         }

@@ -103,6 +103,55 @@ fn placeholders_have_two_forms_and_are_replaced_once() {
 }
 
 #[test]
+fn a_sentence_may_mention_a_secret_that_exists() {
+    let one = |name: &str, text: &str| substituted(&[(name, text)], json!({name: text})).unwrap();
+    for prose in [
+        "Rotate secrets.A",
+        "secrets.A has expired",
+        "Renew `secrets.A`.",
+        r#"Is "secrets.A" still valid?"#,
+        "<p>Renew secrets.A</p>",
+        r#"{"title": "Renew secrets.A"}"#,
+        "更新secrets.A",
+    ] {
+        assert_eq!(one("body", prose)["body"], prose);
+    }
+    for (name, value) in [
+        ("body", "secrets.A"),
+        ("body", "Bearer secrets.A"),
+        ("body", "https://a.test/secrets.A?key=secrets.A"),
+        ("body", "Data Source=db;Password=secrets.A"),
+        ("body", "login secrets.A:secrets.A"),
+        ("body", "note: two words\nkey: secrets.A\nmore text"),
+        ("body", r#"{"note": "two words", "key": "secrets.A", "to": "b"}"#),
+        ("body", "<a>two words</a><key>secrets.A</key>"),
+        ("Authorization", "Splunk secrets.A"),
+        ("headers", r#"{"Authorization": "Splunk secrets.A"}"#),
+    ] {
+        assert_eq!(one(name, value)[name], value.replace("secrets.A", "alpha"));
+    }
+}
+
+#[test]
+fn a_mention_grants_nothing_to_process_data() {
+    for body in [format!("Renew secrets.A for {A}"), "Renew secrets.A=secrets.A".to_owned()] {
+        let input = json!({"body": body});
+        assert_eq!(
+            substituted(&[("body", r#"="Renew secrets.A" + note"#)], input.clone()),
+            Ok(input)
+        );
+    }
+}
+
+#[test]
+fn the_expression_of_a_listener_may_mention_a_secret() {
+    let mut substitution =
+        Substitution { secrets: &secrets(), tenant: DEFAULT_TENANT, mask: &mut Mask::default() };
+    let source = |it: &str| format!(r#"if a then "{it}" else "secrets.A has expired""#);
+    assert_eq!(substitution.apply_to_expression(&source("secrets.A")), Ok(source("alpha")));
+}
+
+#[test]
 fn only_the_model_calls_functions() {
     let call = json!({"camunda.function.type": "base64", "params": ["x"]});
     let mappings = [("body", r#"={a: {"camunda.function.type": "base64", params: [x]}, b: data}"#)];
@@ -186,7 +235,7 @@ fn each_syntax_reads_only_its_own_store() {
     let mut substitution =
         Substitution { secrets: &secrets, tenant: DEFAULT_TENANT, mask: &mut Mask::default() };
     let both = "{{secrets.A}}, {{camunda.secrets.A}}, camunda.secrets.A";
-    let mut of_model = |text| substitution.apply_to_model(text, str::to_owned);
+    let mut of_model = |text| substitution.apply_to_model(text);
     assert_eq!(of_model(both).unwrap(), "alpha, of cluster, of cluster");
     assert!(of_model("{{secrets.ONLY}}").unwrap_err().contains("set SECRET_ONLY for"));
     assert!(of_model("{{camunda.secrets.B}}").unwrap_err().contains("set C_B for"));

@@ -35,16 +35,14 @@ impl<'a> Properties<'a> {
         self.inbound.properties.get(name).map_or("", |it| it.trim())
     }
 
-    fn substitute(&mut self, text: &str, escape: fn(&str) -> String) -> Result<String, String> {
-        self.secrets
-            .as_mut()
-            .map_or_else(|| Ok(text.to_owned()), |it| it.apply_to_model(text, escape))
+    fn substitute(&mut self, text: &str) -> Result<String, String> {
+        self.secrets.as_mut().map_or_else(|| Ok(text.to_owned()), |it| it.apply_to_model(text))
     }
 
     /// `None` if it is absent or empty.
     pub(crate) fn text(&mut self, name: &'static str) -> Result<Option<String>, String> {
         let text = media::plain(&constant(name, self.raw(name))?);
-        Ok(Some(self.substitute(&text, str::to_owned)?).filter(|it| !it.is_empty()))
+        Ok(Some(self.substitute(&text)?).filter(|it| !it.is_empty()))
     }
 
     pub(crate) fn required(&mut self, name: &'static str) -> Result<String, String> {
@@ -105,11 +103,7 @@ impl<'a> Properties<'a> {
                 .unwrap_or_else(|_| text.split(',').map(|it| it.trim().to_owned()).collect()),
             other => media::items(&other).iter().map(media::plain).collect::<Vec<_>>(),
         };
-        items
-            .iter()
-            .filter(|it| !it.is_empty())
-            .map(|it| self.substitute(it, str::to_owned))
-            .collect()
+        items.iter().filter(|it| !it.is_empty()).map(|it| self.substitute(it)).collect()
     }
 
     /// The first of these properties that is set. Later names are those of older templates.
@@ -117,12 +111,12 @@ impl<'a> Properties<'a> {
         let Some(name) = names.iter().find(|it| !self.raw(it).is_empty()) else { return Ok(None) };
         // A syntax error quotes a part of the text, so it has to come from the text without secrets.
         let parsed = Feel::parse(name, self.raw(name))?;
-        if !self.raw(name).contains("{{") && !self.raw(name).contains("\"secrets.") {
+        let source = self.raw(name);
+        let has_secrets = source.contains("{{") || source.contains("\"secrets.");
+        let Some(secrets) = self.secrets.as_mut().filter(|_| has_secrets) else {
             return Ok(parsed);
-        }
-        let text = self.substitute(self.raw(name), |it| {
-            it.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
-        })?;
+        };
+        let text = secrets.apply_to_expression(source)?;
         Feel::parse(name, &text).map_err(|_| format!("{name} needs its secrets inside quotes"))
     }
 }
