@@ -376,3 +376,39 @@ def check_a_reusable_credential_has_the_server_and_the_login(world: MailWorld) -
     contains(run("=camunda.vars.env.absent").incident(), "'emailAccountConfiguration' is null")
     unmapped = skep.run(bpmn.task(OUTBOUND, **inputs), emailAccountConfiguration=value)
     contains(unmapped.incident(), "imapHost is missing")
+
+
+def check_a_listener_follows_its_reusable_credential(world: MailWorld) -> None:
+    secrets, name = world.workspace.folder(), bpmn.unique()
+    (secrets / "MAILBOX").write_text(PASSWORD)
+    first, second = world.greenmail.account(), world.greenmail.account()
+    value = {"password": "camunda.secrets.MAILBOX", "imapHost": "localhost"}
+    value |= {"imapPort": first.port, "imapCryptographicProtocol": "NONE"}
+    with world.server(f"--secrets-dir={secrets}") as skep:
+
+        def deploy(variable: str, kind: str | None) -> str:
+            body = {"name": variable, "kind": kind, "value": value | {"username": first.address}}
+            if kind:
+                skep.api("POST", "cluster-variables/global", body)
+            source = f"=camunda.vars.env.{variable}"
+            return skep.deploy(listener(second, emailAccountConfiguration=source))
+
+        await_status(skep, deploy("absent", None), "finds no credential")
+        await_status(skep, deploy("plain", "JSON"), "refused LOGIN")
+        definition = deploy(name, "SECRET_REFERENCE")
+        for account in [first, second]:
+            changed = {"value": value | {"username": account.address}}
+            skep.api("PUT", f"cluster-variables/global/{name}", changed)
+            account.add(mail("hello"))
+            all_read(account)
+        equal(len(skep.instances(definition)), 2)
+
+
+def check_several_senders_and_a_server_without_a_login(world: MailWorld) -> None:
+    account = world.greenmail.account()
+    inputs = {"from": "a@mail.test, b@mail.test", "cc": [account.address], "htmlBody": "<p>"}
+    element = send(account, world.greenmail.smtp, to="nobody@mail.test", **inputs)
+    element.content = element.content.replace('source="simple"', 'source="noAuth"')
+    world.skep.run(element).completed()
+    sent = message_from_bytes(account.sources()[0], policy=policy.default)
+    equal([sent["From"], sent.get_content_type()], [inputs["from"], "text/html"])

@@ -270,7 +270,14 @@ async fn load(
     for usage in usages.into_iter().filter(|it| it.process_id == process) {
         let (element_id, Some(inbound)) = (usage.place.element_id, usage.inbound) else { continue };
         let (definition, health) = (definition.clone(), watch::Sender::default());
-        let mut listener = Listener { definition, element_id, path: None, inbound, health };
+        let mut listener = Listener {
+            definition,
+            element_id,
+            path: None,
+            inbound,
+            health,
+            credential: None.into(),
+        };
         let (what, cause) = match usage.connector_type.as_str() {
             WEBHOOK => {
                 let mask = &mut Mask::default();
@@ -280,7 +287,10 @@ async fn load(
                 listener.path = path.ok();
                 ("a webhook", error.map(|it| mask.text(&it)))
             }
-            EMAIL_INBOUND => ("an e-mail listener", mailbox::misconfiguration(shared, &listener)),
+            EMAIL_INBOUND => {
+                mailbox::credential::refresh(&shared.api, &[&listener]).await;
+                ("an e-mail listener", mailbox::misconfiguration(shared, &listener))
+            }
             _ => continue,
         };
         if let Some(cause) = cause.filter(|_| is_latest) {

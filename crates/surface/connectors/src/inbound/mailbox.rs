@@ -1,5 +1,7 @@
 //! The settings and the status of an e-mail listener.
 
+pub(super) mod credential;
+
 use std::time::Duration;
 
 use skep_bpmn::connectors::{EMAIL_UNCHECKED, Inbound};
@@ -9,7 +11,7 @@ use super::listener::properties::Properties;
 use super::listener::{Health, Listener};
 use crate::data::feel;
 use crate::limits::{MAIL_POLL_DEFAULT, MAIL_POLL_MIN};
-use crate::mail::{Account, CREDENTIAL, IMAP, is_same_folder};
+use crate::mail::{Account, IMAP, is_same_folder};
 use crate::secrets::Mask;
 use crate::shared::Shared;
 
@@ -83,14 +85,19 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    pub(super) fn read(properties: &mut Properties<'_>) -> Result<Self, String> {
-        let has = |name| properties.inbound.properties.get(name).is_some_and(|it| !it.is_empty());
-        if has(CREDENTIAL) && !has("data.imapConfig.imapHost") {
-            return Err(format!(
-                "a listener cannot read the reusable credential in {CREDENTIAL}; set the server and the login in \
-                 its own properties, with the password as a secret"
-            ));
-        }
+    /// With their secrets, which are added to `mask`. A credential replaces the listener's own server and login.
+    pub(super) fn of(
+        shared: &Shared,
+        listener: &Listener,
+        mask: &mut Mask,
+    ) -> Result<Self, String> {
+        let mut properties = listener.properties(shared, mask);
+        let account = credential::expression(&listener.inbound)
+            .map(|_| credential::account(listener, &mut properties));
+        Self::read(&mut properties, account.transpose()?)
+    }
+
+    fn read(properties: &mut Properties<'_>, account: Option<Account>) -> Result<Self, String> {
         let mut all = properties.inbound.properties.iter();
         if let Some((name, _)) =
             all.find(|(name, it)| !it.trim().is_empty() && is_unsupported(name))
@@ -114,7 +121,7 @@ impl Settings {
             return Err(format!("{TARGET_FOLDER} has to differ from the folder that is polled"));
         }
         let interval = properties.text(WAIT_TIME)?.map(|it| feel::duration(WAIT_TIME, &it));
-        let account = Account::read(&IMAP, |name| properties.text(name))?;
+        let account = account.map_or_else(|| Account::read(&IMAP, |it| properties.text(it)), Ok)?;
         Ok(Self {
             mailbox: Mailbox { account, folder, is_unseen_only, handling },
             interval: interval.transpose()?.unwrap_or(MAIL_POLL_DEFAULT).max(MAIL_POLL_MIN),
@@ -123,7 +130,7 @@ impl Settings {
     }
 }
 
-/// Validates the settings without their secrets.
+/// Validates the settings without their secrets and their credential.
 pub(super) fn check(inbound: &Inbound) -> Result<(), String> {
     let mut inbound = inbound.clone();
     for (name, sample) in [(IMAP.port, "993"), (IMAP.encryption, "TLS")] {
@@ -131,13 +138,14 @@ pub(super) fn check(inbound: &Inbound) -> Result<(), String> {
             sample.clone_into(value);
         }
     }
-    Settings::read(&mut Properties::new(&inbound, None)).map(drop)
+    let account = credential::expression(&inbound).map(|_| Account::default());
+    Settings::read(&mut Properties::new(&inbound, None), account).map(drop)
 }
 
 /// The error in the settings, with their secrets resolved.
 pub(super) fn misconfiguration(shared: &Shared, listener: &Listener) -> Option<String> {
     let mask = &mut Mask::default();
-    let cause = Settings::read(&mut listener.properties(shared, mask)).err()?;
+    let cause = Settings::of(shared, listener, mask).err()?;
     Some(cannot_listen(&mask.text(&cause)))
 }
 

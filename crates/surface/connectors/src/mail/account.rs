@@ -3,8 +3,9 @@
 /// The setting that binds a reusable credential.
 pub(crate) const CREDENTIAL: &str = "emailAccountConfiguration";
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) enum Encryption {
+    #[default]
     Implicit,
     /// Required, not opportunistic.
     StartTls,
@@ -37,7 +38,7 @@ pub(crate) const IMAP: Protocol = Protocol {
     needs_login: true,
 };
 
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Account {
     pub(crate) host: String,
     pub(crate) port: u16,

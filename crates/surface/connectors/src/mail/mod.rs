@@ -3,6 +3,7 @@
 mod account;
 mod command;
 mod connection;
+pub(crate) mod credential;
 mod imap;
 mod mime;
 mod received;

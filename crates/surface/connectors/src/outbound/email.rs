@@ -2,7 +2,6 @@
 
 mod actions;
 mod compose;
-mod credential;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
@@ -20,7 +19,7 @@ use crate::data::{feel, media};
 use crate::declaration;
 use crate::failure::Failure;
 use crate::limits::MAIL_CONNECTIONS_MAX;
-use crate::mail::{Account, CREDENTIAL, IMAP, SMTP, Session, smtp};
+use crate::mail::{Account, CREDENTIAL, IMAP, SMTP, Session, credential, smtp};
 
 const NO_POP3: &str = "Skep has no POP3; set the input 'protocol' to imap";
 
@@ -70,7 +69,12 @@ impl Connector for Email {
                  the permission READ_PROCESS_DEFINITION"
             ));
         }
-        credential::resolve(&mut input)?;
+        let Value::Object(members) = input.context(CREDENTIAL)? else { return Ok(input) };
+        let protocol = input.required("protocol")?.trim().to_lowercase();
+        let mut settings = credential::settings(&members, &protocol)?;
+        let (mut data, server) = (input.context("data")?, format!("{protocol}Config"));
+        data[&server] = settings["data"][&server].take();
+        (input.0["data"], input.0["authentication"]) = (data, settings["authentication"].take());
         Ok(input)
     }
 

@@ -119,6 +119,15 @@ impl Substitution<'_> {
         parts.map(|part| self.replace(part, escape, |it| Ok(!it.is_mention))).collect()
     }
 
+    /// Replaces `camunda.secrets.NAME` with one of these names in the value of a cluster variable.
+    pub(crate) fn apply_to_variable(
+        &mut self,
+        text: &str,
+        names: &[&str],
+    ) -> Result<String, String> {
+        self.replace(text, str::to_owned, |it| Ok(it.is_of_cluster && names.contains(&it.name)))
+    }
+
     /// It makes one pass, so a value is never searched for placeholders.
     fn replace(
         &mut self,

@@ -40,7 +40,7 @@ pub(super) fn build(shared: &Shared, listeners: &[(Arc<Listener>, bool)]) -> Pla
     for (listener, is_latest) in listeners.iter().filter(|it| it.1 || !it.0.inbound.starts_instance)
     {
         let Ok(Settings { mailbox, interval, correlation }) =
-            Settings::read(&mut listener.properties(shared, &mut Mask::default()))
+            Settings::of(shared, listener, &mut Mask::default())
         else {
             continue;
         };
@@ -48,7 +48,7 @@ pub(super) fn build(shared: &Shared, listeners: &[(Arc<Listener>, bool)]) -> Pla
             || Plan { interval, routes: Vec::new(), members: Vec::new(), mask: Mask::default() };
         let plan =
             plans.entry((listener.definition.tenant_id.clone(), mailbox)).or_insert_with(new);
-        let _ = Settings::read(&mut listener.properties(shared, &mut plan.mask));
+        let _ = Settings::of(shared, listener, &mut plan.mask);
         plan.members.push(Member {
             listener: listener.clone(),
             is_latest: *is_latest,

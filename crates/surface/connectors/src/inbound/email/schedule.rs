@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep_until};
 use super::plan::{self, Key, Plan, Plans};
 use super::poll::{Memory, Poll};
 use crate::inbound::discovery::{Check, Discovery, MailListeners};
-use crate::inbound::mailbox::cannot_listen;
+use crate::inbound::mailbox::{cannot_listen, credential};
 use crate::limits::{DISCOVERY_INTERVAL, MAIL_BACKOFF_MAX, MAIL_BUFFER_BYTES, MAIL_POLL_MIN};
 use crate::shared::Shared;
 
@@ -56,7 +56,7 @@ impl Scheduler {
         }
     }
 
-    /// They are built again from time to time, because a secret can change without a deployment.
+    /// They are built again from time to time, because a secret or a credential can change without a deployment.
     fn plans(&self, check: &Check) -> Arc<Plans> {
         let mut cached = self.plans.lock();
         cached.take_if(|(_, source, time)| {
@@ -87,8 +87,14 @@ pub(crate) async fn run(shared: Arc<Shared>, discovery: Arc<Discovery>) {
     let scheduler = Arc::new(Scheduler::new(shared, discovery));
     // `None` while a poll runs.
     let (mut mailboxes, mut polls) = (HashMap::<Key, Option<Idle>>::new(), JoinSet::new());
+    let mut refreshed = Instant::now();
     loop {
         let check = checks.borrow_and_update().clone();
+        if refreshed.elapsed() >= DISCOVERY_INTERVAL / 2 {
+            let listeners: Vec<_> = check.mail.iter().map(|it| &*it.0).collect();
+            credential::refresh(&scheduler.shared.api, &listeners).await;
+            refreshed = Instant::now();
+        }
         let (plans, now) = (scheduler.plans(&check), Instant::now());
         mailboxes.retain(|key, idle| idle.is_none() || plans.contains_key(key));
         let mut next = now + DISCOVERY_INTERVAL;

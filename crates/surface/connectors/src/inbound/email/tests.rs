@@ -137,7 +137,14 @@ impl Runtime {
             version: 1,
         };
         let (element_id, health) = ("start".to_owned(), watch::Sender::default());
-        let listener = Listener { definition, element_id, path: None, inbound, health };
+        let listener = Listener {
+            definition,
+            element_id,
+            path: None,
+            inbound,
+            health,
+            credential: None.into(),
+        };
         let (key, plan) =
             plan::build(&shared, &[(Arc::new(listener), true)]).drain().next().unwrap();
         let scheduler = Scheduler::new(shared, Arc::default());

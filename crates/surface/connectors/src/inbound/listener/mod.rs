@@ -4,11 +4,16 @@ pub(crate) mod correlation;
 pub(crate) mod properties;
 pub(crate) mod routes;
 
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 use serde::Deserialize;
 use skep_bpmn::connectors::{EMAIL_INBOUND, Inbound};
+use skep_rest_model::expression::ExpressionEvaluation;
 use tokio::sync::watch;
 
 use self::properties::Properties;
+use crate::cluster::api::ApiError;
 use crate::secrets::{Mask, Substitution};
 use crate::shared::Shared;
 
@@ -29,6 +34,8 @@ pub(crate) struct Listener {
     pub(crate) inbound: Inbound,
     /// Of an e-mail listener.
     pub(crate) health: watch::Sender<Health>,
+    /// Of an e-mail listener: the last evaluation of its reusable credential.
+    pub(crate) credential: Mutex<Option<Result<Arc<ExpressionEvaluation>, ApiError>>>,
 }
 
 #[derive(Clone, Default, PartialEq)]

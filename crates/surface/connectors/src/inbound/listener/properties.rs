@@ -39,6 +39,16 @@ impl<'a> Properties<'a> {
         self.secrets.as_mut().map_or_else(|| Ok(text.to_owned()), |it| it.apply_to_model(text))
     }
 
+    /// Resolves the secret references with these names in the value of a cluster variable.
+    pub(crate) fn resolve_references(
+        &mut self,
+        text: &str,
+        names: &[&str],
+    ) -> Result<String, String> {
+        let secrets = self.secrets.as_mut();
+        secrets.map_or_else(|| Ok(text.to_owned()), |it| it.apply_to_variable(text, names))
+    }
+
     /// `None` if it is absent or empty.
     pub(crate) fn text(&mut self, name: &'static str) -> Result<Option<String>, String> {
         let text = media::plain(&constant(name, self.raw(name))?);

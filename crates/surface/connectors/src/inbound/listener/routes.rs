@@ -218,6 +218,7 @@ mod tests {
                 path: Some("x".to_owned()),
                 inbound,
                 health: watch::Sender::default(),
+                credential: None.into(),
             })]
         });
         let routes = build(listeners.iter().map(|it| Version {

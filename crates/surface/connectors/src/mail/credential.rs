@@ -1,18 +1,15 @@
-//! The input `emailAccountConfiguration`: a reusable credential with the server and the login of a mailbox.
+//! The setting `emailAccountConfiguration`: a reusable credential with the server and the login of a mailbox.
 
 use serde_json::{Map, Value, json};
 
-use crate::mail::CREDENTIAL as INPUT;
-use crate::outbound::connector::input::Input;
+use super::CREDENTIAL as INPUT;
 
 const SERVER: [&str; 3] = ["Host", "Port", "CryptographicProtocol"];
 
-/// Puts the credential's members in place of the task's server and login.
-pub(super) fn resolve(input: &mut Input) -> Result<(), String> {
-    let Value::Object(credential) = input.context(INPUT)? else { return Ok(()) };
-    let protocol = input.required("protocol")?.trim().to_lowercase();
+/// The settings `data` and `authentication` that a credential has for `smtp` or `imap`.
+pub(crate) fn settings(credential: &Map<String, Value>, protocol: &str) -> Result<Value, String> {
     let (mut server, mut login) = (Map::new(), Map::new());
-    for (name, value) in members(&credential) {
+    for (name, value) in members(credential) {
         let owner = ["smtp", "imap", "pop3"].into_iter().find(|it| name.starts_with(it));
         let setting = &name[owner.map_or(0, str::len)..];
         match SERVER.into_iter().find(|it| it.eq_ignore_ascii_case(setting)) {
@@ -22,9 +19,9 @@ pub(super) fn resolve(input: &mut Input) -> Result<(), String> {
                 login.insert(name.to_owned(), value.clone());
             }
             None if name == "protocol" => {
-                if !value.as_str().is_some_and(|it| it.eq_ignore_ascii_case(&protocol)) {
+                if !value.as_str().is_some_and(|it| it.eq_ignore_ascii_case(protocol)) {
                     return Err(format!(
-                        "the credential in '{INPUT}' is for another protocol than the task; choose one for {protocol}"
+                        "the credential in '{INPUT}' is for another protocol; choose one for {protocol}"
                     ));
                 }
             }
@@ -36,7 +33,7 @@ pub(super) fn resolve(input: &mut Input) -> Result<(), String> {
             }
         }
     }
-    // The task's own host is never used, because the password belongs to the credential's.
+    // The element's own host is never used, because the password belongs to the credential's.
     if SERVER[..2].iter().any(|it| !server.contains_key(&format!("{protocol}{it}"))) {
         return Err(format!(
             "the credential in '{INPUT}' needs {protocol}Host and {protocol}Port; correct it, or choose one for {protocol}"
@@ -45,10 +42,7 @@ pub(super) fn resolve(input: &mut Input) -> Result<(), String> {
     if login.contains_key("username") && !login.contains_key("password") {
         return Err(format!("the credential in '{INPUT}' has a username, but no password; add it"));
     }
-    let mut data = input.context("data")?;
-    data[format!("{protocol}Config")] = server.into();
-    (input.0["data"], input.0["authentication"]) = (data, json!(login));
-    Ok(())
+    Ok(json!({"data": {format!("{protocol}Config"): server}, "authentication": login}))
 }
 
 /// The members that have a value, also of nested contexts such as `authentication`.
@@ -66,14 +60,12 @@ mod tests {
     use super::*;
 
     fn resolved(credential: Value) -> Result<Value, String> {
-        let own = json!({"smtpConfig": {"smtpHost": "own", "smtpCryptographicProtocol": "NONE"}});
-        let mut input = Input(json!({INPUT: credential, "protocol": "smtp", "data": own}));
-        resolve(&mut input)?;
-        Ok(json!([input.get("data.smtpConfig"), input.get("authentication")]))
+        let found = settings(credential.as_object().unwrap(), "smtp")?;
+        Ok(json!([found["data"]["smtpConfig"], found["authentication"]]))
     }
 
     #[test]
-    fn the_credential_replaces_the_server_and_the_login() {
+    fn the_credential_has_the_server_and_the_login() {
         let (server, login) =
             (json!({"smtpHost": "h", "smtpPort": 25}), json!({"username": "u", "password": "p"}));
         for credential in [
@@ -92,7 +84,6 @@ mod tests {
             (json!({"protocol": "imap", "host": "i", "port": 993}), "another protocol"),
             (json!({"smtpHost": "h", "smtpPort": 25, "tls": true}), "unknown member 'tls'"),
             (json!({"smtpHost": "h", "smtpPort": 25, "username": "u"}), "no password"),
-            (json!(1), "a context"),
         ] {
             let error = resolved(credential).unwrap_err();
             assert!(error.contains(part), "{error}");
