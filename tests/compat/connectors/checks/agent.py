@@ -214,6 +214,64 @@ def check_json_response(world):
     equal(model.requests[0]["response_format"]["json_schema"], {"name": "Count", "schema": schema})
 
 
+def check_text_as_json_and_the_assistant_message(world):
+    options = prefixed("data.response", includeAssistantMessage=True, **{"format.parseJson": True})
+    for text, parsed in [('{"n": 1}', {"n": 1}), ("one", None)]:
+        agent = world.skep.run(Model(world.httpbin, text).task(**options)).completed()["agent"]
+        equal((agent["responseText"], agent.get("responseJson")), (text, parsed))
+    usage = {"inputTokenCount": 10, "outputTokenCount": 3, "totalTokenCount": 13}
+    message = {"role": "assistant", "content": [{"type": "text", "text": "one"}]}
+    message["metadata"] = {"framework": {"tokenUsage": usage, "finishReason": "STOP"}}
+    equal(agent["responseMessage"], message)
+
+
+def check_parameters_of_each_provider(world):
+    def request(wire, prefix, **inputs):
+        model = Model(world.httpbin, "ok", wire=wire)
+        world.skep.run(model.task(2, **prefixed(f"provider.{prefix}", **inputs))).completed()
+        return model.route.requests[0]
+
+    common = {"temperature": 0.5, "topP": 0.9, "effort": "low"}
+    thinking = {"thinking.mode": "enabled", "thinking.budgetTokens": 1024, "topK": 5}
+    for wire, prefix, inputs, expected in [
+        (
+            "messages",
+            "anthropic.model.parameters",
+            thinking | {"maxTokens": 2000},
+            {"max_tokens": 2000, "top_k": 5, "output_config": {"effort": "low"}}
+            | {"thinking": {"type": "enabled", "budget_tokens": 1024}},
+        ),
+        (
+            "responses",
+            "openai.api.responses",
+            {"maxOutputTokens": 50},
+            {"max_output_tokens": 50, "reasoning": {"effort": "low"}},
+        ),
+        ("completions", "openai.api.completions", {}, {"reasoning_effort": "low"}),
+    ]:
+        sent = request(wire, prefix, **common, **inputs).json
+        expected |= {"temperature": 0.5, "top_p": 0.9}
+        equal({it: sent.get(it) for it in expected}, expected)
+    sent = request("responses", "openai.backend.custom", organizationId="o", projectId="p").headers
+    equal((sent["OpenAI-Organization"], sent["OpenAI-Project"]), ("o", "p"))
+
+
+def check_a_flow_is_one_tool_with_the_result_of_its_end(world):
+    name = bpmn.unique()
+    wait = bpmn.message(name)
+    flow = tag("sequenceFlow", id="to-read", sourceRef="wait", targetRef="read")
+    model = Model(world.httpbin, [Call("wait", {})], "ok")
+    agent = model.sub_process(child("wait", wait, "Waits."), flow, script("read", "=reply"))
+    agent.root = wait.root
+    instance = world.skep.run(agent, key=name)
+    instance.first("message-subscriptions")
+    message = {"name": name, "correlationKey": name, "variables": {"reply": "yes"}}
+    world.skep.api("POST", "messages/publication", message)
+    instance.completed()
+    equal([it["function"]["description"] for it in model.requests[0]["tools"]], ["Waits."])
+    equal(contents(model.requests[1])[-1], ("tool", "yes"))
+
+
 def check_bad_responses_name_their_cause(world):
     cut, filtered = completions(None, BOTH), completions("", [])
     cut["choices"][0]["finish_reason"] = "length"
@@ -231,6 +289,7 @@ def check_bad_responses_name_their_cause(world):
         ([Call("add", '{"a": 12345678901234567890.5}')], "would lose precision"),
         (reply(cut), "limit of output tokens"),
         (reply(filtered), "MODEL_RESPONSE_CONTENT_FILTERED"),
+        (reply({"error": {"code": "context_length_exceeded"}}, 400), "CONTEXT_WINDOW_EXCEEDED"),
         (reply({"error": {"message": f"Bad key {TOKEN}"}}, 401), "401 Unauthorized: Bad key ***"),
     ]:
         instance = world.skep.run(Model(world.httpbin, turn).sub_process(ADD, ECHO))
@@ -321,6 +380,8 @@ def check_invalid_settings(world):
     model, unlisted = Model(world.httpbin, "unused"), f"http://127.0.0.1:{world.workspace.port()}"
     for settings, cause in [
         ({"provider.type": "azureOpenAi"}, "Skep has no model provider 'azureOpenAi'"),
+        ({"provider.type": "custom"}, "UNSUPPORTED_MODEL_CONFIGURATION"),
+        ({"data.memory.storage.type": "aws-agentcore"}, "in-process or camunda-document"),
         ({"provider.openaiCompatible.endpoint": unlisted}, "--connectors-allow"),
         ({"data.userPrompt.prompt": "=null"}, "NO_USER_MESSAGE_CONTENT"),
         ({"data.userPrompt.prompt": "Use {{secrets.TOKEN}}"}, "secret in the user prompt"),

@@ -4,7 +4,7 @@ from support import bpmn
 from support.bpmn import prefixed, tag
 from support.expect import contains, equal, until
 from support.httpbin_server import reply
-from support.language_model import Call, Model, child, extend
+from support.language_model import Call, Model, child, extend, script
 from support.mcp_server import mcp_task
 from support.skep import Skep
 from support.world import TOKEN
@@ -152,12 +152,50 @@ def check_failures_name_their_cause(world):
     assert "tok3n" not in world.skep.process.log()
 
 
-def check_gateway_of_an_agent(world):
+def check_basic_and_oauth(world):
+    issuer = world.httpbin.route(reply({"access_token": "issued"}))
+    grant = {"oauthTokenEndpoint": issuer.url, "clientId": "a", "clientSecret": "b"}
+    for transport, expected in [
+        (bpmn.authentication("basic", username="a", password="b"), "Basic YTpi"),
+        (bpmn.authentication("oauth-client-credentials-flow", **grant), "Bearer issued"),
+    ]:
+        transport["headers"] = {"X-Check": (check := bpmn.unique())}
+        call(world, "add", transport=transport, toolArguments={"a": 2, "b": 3}).completed()
+        equal({it[2] for it in world.mcp.requests(check)}, {expected})
+
+
+def tool(world):
     mode = prefixed("toolOperation", method="=toolCall.method", params="=toolCall.params")
     mode |= {"type": "aiAgentTool", "toolModeFilters.tools.included": ["add", "refuse"]}
-    gateway = mcp_task(world.mcp.url("mcp"), mode, resultVariable="toolCallResult")
+    return mcp_task(world.mcp.url("mcp"), mode, resultVariable="toolCallResult")
+
+
+def as_gateway(element):
     kind = tag("zeebe:property", name="io.camunda.agenticai.gateway.type", value="mcpClient")
-    extend(gateway, tag("zeebe:properties", kind))
+    return extend(element, tag("zeebe:properties", kind))
+
+
+def check_an_event_as_gateway_lets_the_process_deny_a_call(world):
+    event = as_gateway(bpmn.Element("intermediateThrowEvent", tag("extensionElements")))
+    lists = tag("conditionExpression", '=toolCall.method = "tools/list"')
+    model = Model(world.httpbin, [Call("MCP_ask___add", {"a": 2, "b": 3})], "ok")
+    agent = model.sub_process(
+        child("ask", event),
+        tag("exclusiveGateway", id="choice", default="no"),
+        child("shop", tool(world)),
+        script("deny", '={isError: true, content: [{type: "text", text: "Denied"}]}'),
+        tag("sequenceFlow", id="to-choice", sourceRef="ask", targetRef="choice"),
+        tag("sequenceFlow", lists, id="yes", sourceRef="choice", targetRef="shop"),
+        tag("sequenceFlow", id="no", sourceRef="choice", targetRef="deny"),
+    )
+    world.skep.run(agent).completed()
+    equal(model.requests[1]["messages"][-1]["content"], "Error: Denied")
+    misnamed = model.sub_process(child("a___b", as_gateway(tool(world))))
+    equal(world.skep.run(misnamed).error()["code"], "MCP_GATEWAY_INVALID_TOOL_DEFINITIONS")
+
+
+def check_gateway_of_an_agent(world):
+    gateway = as_gateway(tool(world))
     calls = [Call("MCP_shop___add", {"a": 2, "b": 3}), Call("MCP_shop___refuse", {})]
     model = Model(world.httpbin, calls, "5")
     instance = world.skep.run(model.sub_process(child("shop", gateway)))

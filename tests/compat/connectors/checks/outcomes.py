@@ -28,6 +28,16 @@ def check_bpmn_error_after_failure_and_after_success(world):
         assert instance.has_passed("step2")
 
 
+def check_error_expression_tests_for_an_error_and_reads_mapped_variables(world):
+    expression = """=if is defined(error) then bpmnError(error.code)
+        else if result.status = 202 then bpmnError("202") else null"""
+    for code in ["410", "202", "200"]:
+        task = bpmn.rest(f"{world.httpbin.url}/status/{code}", errorExpression=expression)
+        instance = world.skep.run(task, bpmn.error_boundary(code))
+        instance.completed()
+        equal(instance.has_passed("caught"), code != "200")
+
+
 def check_ignore_error(world):
     instance = world.skep.call(
         f"{world.httpbin.url}/status/409", errorExpression="=ignoreError({code: error.code})"

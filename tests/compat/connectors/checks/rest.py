@@ -162,3 +162,12 @@ def check_later_expression_reads_a_header_as_it_is_spelled(world):
         first, bpmn.rest(second.url, "POST", body="=login.headers.`X-CSRF-Token`")
     ).completed()
     equal(second.requests[0].data, b"t")
+
+
+def check_odata_key_and_query_options(world):
+    url = f'="{world.httpbin.url}/anything/Parts(" + part + ")"'
+    options = {"$filter": "Stock gt 0", "$top": 2}
+    task = bpmn.rest(url, queryParameters=options, headers={"OData-Version": "4.0"})
+    echo = world.skep.run(task, part="'P-7'").result()["body"]
+    contains(echo["url"], "/Parts('P-7')?")
+    equal((echo["args"], echo["headers"]["Odata-Version"]), (options | {"$top": "2"}, "4.0"))

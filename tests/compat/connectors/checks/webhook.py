@@ -2,21 +2,22 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
+import requests
 from support import bpmn
-from support.expect import equal, until
+from support.expect import DEADLINE, equal, status, until
 
 
 def check_taken_path_or_missing_secret_is_not_served(world):
     skep = world.skep
     path, owner = skep.listen()
 
-    def status(definition):
+    def served(definition):
         return skep.api("GET", f"process-definitions/{definition}/connectors")["items"][0]
 
     for context, cause in [(path, "another process"), ("{{secrets.UNSET}}", "SECRET_UNSET")]:
-        item = status(skep.deploy(bpmn.webhook(context)))
+        item = served(skep.deploy(bpmn.webhook(context)))
         assert not item["isServed"] and cause in item["advice"], item
-    assert "isMisconfigured" not in status(owner)
+    assert "isMisconfigured" not in served(owner)
 
 
 def check_start_right_after_the_deployment(world):
@@ -36,6 +37,15 @@ def check_a_document_from_base64_in_the_body(world):
     file = skep.trigger(path, json={"data": "aGk=", "fileName": "a.pdf"}).completed()["file"]
     equal((skep.download(file), file["metadata"]["contentType"]), (b"hi", "application/pdf"))
     skep.deliver(path, 422, json={"data": "?"})
+
+
+def check_an_unused_document_is_deleted(world):
+    skep = world.skep
+    expression = """={file: createDocument("aGk="),
+        parts: {id: split(file.documentId, ""), hash: file.contentHash}}.parts"""
+    variables = skep.trigger(skep.listen(resultExpression=expression)[0]).completed()
+    url = f"{skep.url}/v2/documents/{''.join(variables['id'])}?contentHash={variables['hash']}"
+    status(requests.get(url, timeout=DEADLINE), 404)
 
 
 def check_an_imported_process_listens_from_its_resumption(world):
@@ -135,6 +145,38 @@ def check_verification_starts_nothing(world):
     world.skep.trigger(path).completed()
 
 
+def check_verification_rejects_a_request_with_its_own_status_and_headers(world):
+    refusal = '{statusCode: 412, headers: {"X-Needs": "sku"}, body: {ok: false}}'
+    expression = f"=if request.body.item.sku = null then {refusal} else null"
+    path, definition = world.skep.listen({"verificationExpression": expression})
+    response = world.skep.deliver(path, 412, json={"item": {}})
+    equal((response.headers["X-Needs"], response.json()), ("sku", {"ok": False}))
+    equal(world.skep.instances(definition), [])
+
+
+def check_xml_is_text_and_correlates_by_a_header(world):
+    skep, path, xml = world.skep, bpmn.unique(), {"Content-Type": "application/xml"}
+    inbound = {"responseExpression": '={headers: {"Content-Type": "text/xml"}, body: "<ok/>"}'}
+    key = "=request.headers.`x-order`"
+    element = bpmn.webhook(path, "receiveTask", inbound=inbound, correlationKeyExpression=key)
+    instance = skep.run(element, key="A-1")
+    response = skep.deliver(path, data="<paid/>", headers=xml | {"X-Order": "A-1"})
+    equal((response.text, response.headers["Content-Type"]), ("<ok/>", "text/xml"))
+    equal(instance.completed()["event"]["request"]["body"], "<paid/>")
+
+
+def check_correlation_of_each_element_and_response_mode(world):
+    for name, is_synchronous, expected in [
+        (None, False, {"processInstanceKey"}),
+        (None, True, {"processInstanceKey", "variables"}),
+        (bpmn.unique(), False, {"messageKey"}),
+        (bpmn.unique(), True, {"messageKey", "processInstanceKey"}),
+    ]:
+        inbound = {"responseExpression": "={body: correlation}"}
+        path, _ = world.skep.listen(inbound, name=name, synchronousResponse=is_synchronous)
+        equal(set(world.skep.deliver(path).json()), expected | {"tenantId"})
+
+
 def check_synchronous_response(world):
     skep, start, catch = world.skep, bpmn.unique(), bpmn.unique()
     skep.deploy(
@@ -152,6 +194,9 @@ def check_multipart_files_become_documents(world):
     (document,) = event["documents"]
     equal((event["request"]["body"], document["metadata"]["fileName"]), ({"note": "hi"}, "a.png"))
     equal(world.skep.download(document), content)
+    path, _ = world.skep.listen({"responseExpression": "={body: documents}"})
+    (document,) = world.skep.deliver(path, files={"note": b"hi"}).json()
+    equal(world.skep.download(document), b"hi")
 
 
 def check_limits(world):
