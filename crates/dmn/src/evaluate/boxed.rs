@@ -25,7 +25,7 @@ impl Evaluator<'_, '_> {
                 value?
             }
         };
-        self.coerce(value, &boxed.type_ref, &boxed.id)
+        self.check(value, &boxed.type_ref, &boxed.id)
     }
 
     // Arms only call, so that the frame of this function stays small: it is on the stack once for

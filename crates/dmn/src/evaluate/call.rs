@@ -113,10 +113,12 @@ impl Invocable {
             let names = self.parameters.iter().cloned();
             let arguments =
                 Frame::with(&NoVariables, names.zip(arguments.iter().cloned()).collect());
+            let earlier = session.take_warnings();
             let mut run = Run::new(&self.model, &arguments, session);
             for (target, (_, value)) in service.inputs.iter().zip(&arguments.entries) {
                 // Nothing is evaluated for an argument of another type.
                 if !run.provide(&self.model, *target, value)? {
+                    run.pass_warnings(earlier);
                     return Ok(Value::Null);
                 }
             }
@@ -127,7 +129,7 @@ impl Invocable {
                     output.map_err(|failure| EvaluationError::FunctionFailed(failure.message))?,
                 );
             }
-            run.pass_warnings();
+            run.pass_warnings(earlier);
             outputs
         };
         let value = match <[Value; 1]>::try_from(outputs) {

@@ -3,7 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
-use skep_feel::{EvaluationError, Expression, Session, Value, Variables, Warning, WarningKind};
+use skep_feel::{
+    EvaluationError, Expression, Session, Type, Value, Variables, Warning, WarningKind,
+};
 use skep_xml::shorten;
 
 use crate::evaluation::{EvaluatedInput, MatchedRule, TracedWarning};
@@ -116,7 +118,43 @@ impl<'r, 'e> Evaluator<'r, 'e> {
         scope: &dyn Variables,
     ) -> Evaluated {
         let value = self.boxed(boxed, scope)?;
-        self.coerce(value, required, &boxed.id)
+        self.check(value, required, &boxed.id)
+    }
+
+    /// Checks the value of a boxed expression against a declared type. dmn-scala ignores these types, so Camunda's
+    /// dialect only warns, and keeps the value.
+    #[inline]
+    pub(super) fn check(
+        &mut self,
+        value: Value,
+        required: &TypeRef,
+        element: &Arc<str>,
+    ) -> Evaluated {
+        if required.is_any() || self.is_dmn() {
+            return self.coerce(value, required, element);
+        }
+        self.warn_unless_conforming(&value, required, element)?;
+        Ok(value)
+    }
+
+    fn warn_unless_conforming(
+        &mut self,
+        value: &Value,
+        required: &TypeRef,
+        element: &Arc<str>,
+    ) -> Evaluated<()> {
+        // Without item definitions, a model can only declare a list by the type of its elements.
+        let declared = match value {
+            Value::List(_) => &Type::list(required.declared.clone()),
+            _ => &required.declared,
+        };
+        if !declared.conforms(value, self.session)? {
+            self.warn(
+                element,
+                format!("expected '{}' but found '{}'", required.name, shown(value)),
+            );
+        }
+        Ok(())
     }
 
     /// The output of a decision. In Camunda's dialect one of another type ends the evaluation.

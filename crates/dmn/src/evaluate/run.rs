@@ -5,7 +5,8 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use skep_feel::{
-    Environment, EvaluationError, NativeFunction, NoVariables, Session, Value, Variables, part_of,
+    Environment, EvaluationError, NativeFunction, NoVariables, Session, Value, Variables, Warning,
+    part_of,
 };
 
 use skep_xml::shorten;
@@ -161,8 +162,8 @@ impl<'r, 'e> Run<'r, 'e> {
     }
 
     /// Hands the warnings to the session, as those of a function that an expression called.
-    pub(super) fn pass_warnings(&mut self) {
-        pass_warnings(self.session, Vec::new(), &self.warnings);
+    pub(super) fn pass_warnings(&mut self, earlier: Vec<Warning>) {
+        pass_warnings(self.session, earlier, &self.warnings);
     }
 
     /// The value of a decision of the model at the place.
@@ -238,6 +239,7 @@ impl<'r, 'e> Run<'r, 'e> {
         let scope = Scope {
             model,
             bindings: &decision.bindings,
+            required: &decision.required,
             run: &self.results,
             variables: self.variables,
             levels: FUNCTION_LEVELS,
@@ -318,6 +320,7 @@ const FUNCTION_LEVELS: u32 = 2;
 struct Scope<'a, 'r> {
     model: &'a Model,
     bindings: &'a [Binding],
+    required: &'a [Target],
     run: &'a Results<'r>,
     variables: &'a dyn Variables,
     /// How far functions see one another.
@@ -325,6 +328,17 @@ struct Scope<'a, 'r> {
 }
 
 impl Scope<'_, '_> {
+    /// The result of the required decision of this file with this id.
+    fn required_by_id(&self, id: &str) -> Option<Value> {
+        let has_id = |target: &&Target| {
+            let index = target.own_index(Target::Decision);
+            index
+                .and_then(|it| self.model.graph().decisions.get(it))
+                .is_some_and(|it| *it.id == *id)
+        };
+        self.element(*self.required.iter().find(has_id)?)
+    }
+
     fn element(&self, target: Target) -> Option<Value> {
         match target {
             Target::Decision(_) | Target::Input(_) => {
@@ -345,7 +359,8 @@ impl Variables for Scope<'_, '_> {
             Some(binding) => binding.value(&|target| self.element(target)),
             // By the standard nothing is seen but what is required.
             None if self.model.dialect().is_dmn() => None,
-            None => self.variables.get(name),
+            // An id comes last, so that it hides no variable that dmn-scala would read.
+            None => self.variables.get(name).or_else(|| self.required_by_id(name)),
         }
     }
 }

@@ -51,7 +51,11 @@ pub(super) fn inner(reader: &mut Reader, node: Node<'_>) -> Option<Boxed> {
 
 /// Reads an expression.
 pub(super) fn read(reader: &mut Reader, node: Node<'_>) -> Option<Boxed> {
-    let type_ref = reader.type_of(node, "typeRef");
+    let type_ref = match tag(node) {
+        // No type that Camunda's dialect knows describes a function.
+        "functionDefinition" => reader.type_of(node, "typeRef"),
+        _ => reader.variable_type(node),
+    };
     let logic = match tag(node) {
         "literalExpression" => return literal(reader, node, type_ref),
         "decisionTable" => Logic::Table(Box::new(super::decision_table::read(reader, node)?)),
@@ -114,7 +118,7 @@ fn context(reader: &mut Reader, node: Node<'_>) -> Option<Entries> {
                 };
                 let name = normalized(name);
                 reader.declare(&name);
-                let type_ref = reader.type_of(variable, "typeRef");
+                let type_ref = reader.variable_type(variable);
                 inner(reader, *entry).map(|value| named.push(Entry { name, type_ref, value }))
             }
             None if position + 1 < entries.len() => {
@@ -138,7 +142,7 @@ fn relation(reader: &mut Reader, node: Node<'_>) -> Option<Relation> {
     let mut columns = Vec::new();
     for column in children_named(node, "column") {
         let name = reader.required(column, "name")?;
-        columns.push((normalized(name), reader.type_of(column, "typeRef")));
+        columns.push((normalized(name), reader.variable_type(column)));
     }
     let (mut rows, mut complete) = (Vec::new(), true);
     for row in children_named(node, "row") {
@@ -266,7 +270,7 @@ fn part(reader: &mut Reader, node: Node<'_>, name: &'static str) -> Option<Boxed
         return reader.refused(node, format!("`{name}` is missing; add it with an expression"));
     };
     reader.check_children(part, &EXPRESSIONS);
-    let type_ref = reader.type_of(part, "typeRef");
+    let type_ref = reader.variable_type(part);
     let boxed = inner(reader, part)?;
     Some(if type_ref.is_any() { boxed } else { Boxed { type_ref, ..boxed } })
 }

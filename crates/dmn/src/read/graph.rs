@@ -168,7 +168,8 @@ fn knowledge<'a>(
         id: head.id.clone(),
         name: head.name.clone(),
         variable: head.variable.clone(),
-        type_ref: reader.output_of(&type_ref),
+        // Camunda's dialect has no function types, so the variable has the type of the result.
+        type_ref: if reader.is_dmn() { reader.output_of(&type_ref) } else { type_ref },
         free: logic.free.clone(),
         logic,
         bindings: bindings.into(),

@@ -257,7 +257,7 @@ impl Reader {
         }
     }
 
-    /// The type of a variable or parameter: Camunda looks at those of FEEL, and at no others.
+    /// The type of a variable, parameter or boxed expression: Camunda looks at those of FEEL, and at no others.
     pub(crate) fn variable_type(&mut self, node: Node<'_>) -> TypeRef {
         if self.is_dmn() {
             return self.type_of(node, "typeRef");

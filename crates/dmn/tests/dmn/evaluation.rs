@@ -347,3 +347,67 @@ fn camunda_ranks_outputs_by_their_text() {
         assert_eq!(output(Dialect::Dmn), feel(dmn), "{values}");
     }
 }
+
+/// The messages of the last decision's warnings.
+fn warnings(evaluation: &DecisionEvaluation) -> Vec<&str> {
+    let decision = evaluation.evaluated_decisions.last().unwrap();
+    decision.warnings.iter().map(|it| &*it.message).collect()
+}
+
+#[test]
+fn a_required_decision_is_readable_by_its_id_unless_a_variable_has_that_name() {
+    let base = r#"<decision id="base" name="Base"><variable name="Base rate"/><literalExpression><text>41</text></literalExpression></decision>"#;
+    let content = [
+        base,
+        &decision("rate", &["base"], "[base, `Base rate`]"),
+        &decision("top", &["rate"], "base"),
+    ];
+    let model = model_in(Dialect::Camunda, &content.concat());
+    assert_eq!(output(&model, "rate", "{}"), feel("[41, 41]"));
+    assert_eq!(output(&model, "rate", "{base: 1}"), feel("[1, 41]"));
+    assert_eq!(output(&model, "rate", "{base: null}"), feel("[null, 41]"));
+    assert_eq!(output(&model, "top", "{}"), Value::Null);
+}
+
+#[test]
+fn the_type_of_a_boxed_expression_is_checked() {
+    let content = |variable: &str, expression: &str, text: &str| {
+        format!(
+            r##"<decision id="d" name="d"><knowledgeRequirement><requiredKnowledge href="#k"/></knowledgeRequirement>
+<literalExpression><text>check()</text></literalExpression></decision>
+<businessKnowledgeModel id="k" name="check"><variable name="check" {variable}/><encapsulatedLogic>
+<literalExpression {expression}><text>{text}</text></literalExpression></encapsulatedLogic></businessKnowledgeModel>"##
+        )
+    };
+    let (boolean, mismatch) = (r#"typeRef="boolean""#, &["expected 'boolean' but found '42'"][..]);
+    for (dialect, content, value, expected) in [
+        (Dialect::Dmn, content("", boolean, "42"), "null", mismatch),
+        (Dialect::Camunda, content("", boolean, "42"), "42", mismatch),
+        (Dialect::Camunda, content(boolean, "", "42"), "42", mismatch),
+        (Dialect::Camunda, content("", boolean, "[true]"), "[true]", &[]),
+        (Dialect::Camunda, content("", boolean, "null"), "null", &[]),
+        (Dialect::Camunda, content("", r#"typeRef="unknown""#, "42"), "42", &[]),
+    ] {
+        let evaluation = evaluate(&model_in(dialect, &content), "d", "{}");
+        assert_eq!(warnings(&evaluation), expected, "{content}");
+        assert_eq!(evaluation.output.unwrap(), feel(value), "{content}");
+    }
+}
+
+#[test]
+fn every_cell_of_a_table_reports_its_warnings() {
+    let table = r#"<decision id="d" name="d"><decisionTable hitPolicy="FIRST">
+<input><inputExpression><text>amuont</text></inputExpression></input><output name="o"/>
+<rule><inputEntry><text>&gt; 5</text></inputEntry><outputEntry><text>1</text></outputEntry></rule>
+<rule><inputEntry><text>? != limti</text></inputEntry><outputEntry><text>2</text></outputEntry></rule>
+<rule><inputEntry><text>-</text></inputEntry><outputEntry><text>fallbcak</text></outputEntry></rule>
+</decisionTable></decision>"#;
+    let evaluation = evaluate(&model_in(Dialect::Camunda, table), "d", "{}");
+    let expected = [
+        "No variable found with name 'amuont'",
+        "Can't compare 'null' with '5'",
+        "No variable found with name 'limti'",
+        "No variable found with name 'fallbcak'",
+    ];
+    assert_eq!(warnings(&evaluation), expected);
+}
