@@ -42,7 +42,8 @@ impl Variables for NoVariables {
 pub struct Budget {
     /// Evaluated nodes and visited list elements.
     pub steps_max: u64,
-    /// Bytes of values built on the way, counted roughly and never given back.
+    /// Bytes of values built on the way, counted roughly. Those of a part of an expression are given back if its result
+    /// is no list, context, range or function.
     pub bytes_max: u64,
     /// Nested evaluations: nesting of the text plus nesting of function invocations.
     pub depth_max: u32,

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use std::iter::once;
 use std::sync::Arc;
 
-use crate::builtin::{CompiledRegex, Overload};
+use crate::builtin::{Matcher, Overload};
 use crate::{Dialect, Type, Value};
 
 /// Bytes of the expression text that a node was parsed from.
@@ -219,8 +219,8 @@ pub(crate) struct InstanceOf {
 pub(crate) struct BuiltinCall {
     pub(crate) overload: &'static Overload,
     pub(crate) arguments: Box<[Node]>,
-    /// The compiled regular expression of the last pattern, so that a constant one is compiled once.
-    pub(crate) regex: CompiledRegex,
+    /// The compiled pattern, if it is a constant.
+    pub(crate) pattern: Option<Arc<Matcher>>,
 }
 
 #[derive(Debug)]

@@ -1,7 +1,8 @@
 //! Seeded generators for property tests, the simulation and fuzzing.
 //!
 //! [`Model`] and [`decisions`] generate processes and decisions from one seed. They cover everything
-//! that Skep can run, and can always terminate. The engine's tests and the simulation run them.
+//! that Skep can run, and can always terminate. The engine's tests and the simulation run them. [`cached`]
+//! generates a process whose records show what its expressions are charged.
 //!
 //! [`feel`] and [`dmn`] generate expressions and DMN files of every kind, including invalid ones, and
 //! [`mutated`] mutates BPMN files. Each of these modules also checks the invariants for its inputs.
@@ -12,6 +13,7 @@
 #![forbid(unsafe_code)]
 
 mod bpmn;
+pub mod cached;
 mod chance;
 pub mod decisions;
 pub mod dmn;

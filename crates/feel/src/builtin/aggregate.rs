@@ -5,6 +5,7 @@ use std::cmp::Ordering;
 
 use super::{Call, Outcome, Overload, null, number_value};
 use crate::evaluate::{Failure, shown};
+use crate::limits::ORDERING_STEPS;
 use crate::value::order;
 use crate::{Dialect, List, Number, Value};
 
@@ -68,6 +69,13 @@ fn numbers(call: &mut Call<'_, '_>) -> Result<Vec<Number>, Failure> {
     Ok(numbers)
 }
 
+fn sorted_numbers(call: &mut Call<'_, '_>) -> Result<Vec<Number>, Failure> {
+    let mut numbers = numbers(call)?;
+    call.evaluator.steps(ORDERING_STEPS * numbers.len() as u64)?;
+    numbers.sort();
+    Ok(numbers)
+}
+
 fn sum_of(numbers: &[Number]) -> Option<Number> {
     numbers.iter().try_fold(Number::ZERO, |sum, number| sum.checked_add(*number))
 }
@@ -87,8 +95,7 @@ fn reduce(call: &mut Call<'_, '_>, of: fn(&[Number]) -> Option<Number>) -> Outco
 }
 
 fn median(call: &mut Call<'_, '_>) -> Outcome {
-    let mut numbers = numbers(call)?;
-    numbers.sort();
+    let numbers = sorted_numbers(call)?;
     let middle = numbers.len() / 2;
     let upper = numbers.get(middle).copied();
     let lower = middle.checked_sub(1).and_then(|lower| numbers.get(lower)).copied();
@@ -124,8 +131,7 @@ fn stddev(call: &mut Call<'_, '_>) -> Outcome {
 
 /// The most frequent numbers in ascending order.
 fn mode(call: &mut Call<'_, '_>) -> Outcome {
-    let mut numbers = numbers(call)?;
-    numbers.sort();
+    let numbers = sorted_numbers(call)?;
     let most = numbers.chunk_by(PartialEq::eq).map(<[Number]>::len).max().unwrap_or(0);
     let modes: Vec<Value> = numbers
         .chunk_by(PartialEq::eq)

@@ -6,6 +6,7 @@ use smallvec::SmallVec;
 
 use super::{Call, Outcome, Overload, null};
 use crate::evaluate::Failure;
+use crate::limits::ORDERING_STEPS;
 use crate::value::{IndexKey, same};
 use crate::{Dialect, List, Value};
 
@@ -223,7 +224,7 @@ struct ValueSet(BTreeMap<IndexKey, Vec<Value>>);
 
 impl ValueSet {
     fn key(call: &mut Call<'_, '_>, value: &Value) -> Result<IndexKey, Failure> {
-        call.evaluator.steps(1)?;
+        call.evaluator.steps(ORDERING_STEPS)?;
         call.walk(value)?;
         Ok(IndexKey::of(value, call.dialect()))
     }

@@ -17,10 +17,13 @@ mod time;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, LazyLock, OnceLock};
+use std::sync::{Arc, LazyLock};
 
-pub(crate) use self::pattern::check as check_pattern;
+pub(crate) use self::pattern::{
+    Matcher, RecentPatterns, check as check_pattern, compile as compile_pattern,
+};
 use crate::evaluate::{Evaluator, Failure};
+use crate::limits::{CALL_STEPS, SLOW_CALL_STEPS};
 use crate::value::Function;
 use crate::{Context, Dialect, List, Number, Value};
 
@@ -44,6 +47,8 @@ pub(crate) struct Overload {
     named_only: bool,
     /// Whether the result depends on the clock or the random source.
     pub(crate) impure: bool,
+    /// The steps of a call, besides those that depend on the size of its arguments.
+    pub(crate) steps: u64,
     pub(crate) function: Implementation,
 }
 
@@ -61,6 +66,7 @@ impl Overload {
             lenient: false,
             named_only: false,
             impure: false,
+            steps: CALL_STEPS,
             function,
         }
     }
@@ -84,6 +90,12 @@ impl Overload {
     /// The same in one dialect only.
     const fn only(mut self, dialect: Dialect) -> Overload {
         self.dialect = Some(dialect);
+        self
+    }
+
+    /// The same with the charge of a slow function.
+    const fn slow(mut self) -> Overload {
+        self.steps = SLOW_CALL_STEPS;
         self
     }
 
@@ -210,9 +222,6 @@ pub(crate) fn resolve<T>(
     Some((overload, ordered))
 }
 
-/// The first pattern that a call has compiled.
-pub(crate) type CompiledRegex = OnceLock<Arc<pattern::Matcher>>;
-
 /// Bytes of text that are looked through in about the time of a step, by the slowest of the functions
 /// that do.
 const SCANNED_BYTES_A_STEP: u64 = 32;
@@ -221,8 +230,8 @@ const SCANNED_BYTES_A_STEP: u64 = 32;
 pub(crate) struct Call<'c, 'e> {
     pub(crate) evaluator: &'c mut Evaluator<'e>,
     pub(crate) arguments: &'c [Value],
-    /// The compiled pattern of the last evaluation of this call.
-    pub(crate) regex: &'c CompiledRegex,
+    /// The compiled pattern, if it is a constant.
+    pub(crate) pattern: Option<&'c Arc<Matcher>>,
 }
 
 impl<'c> Call<'c, '_> {

@@ -1,11 +1,13 @@
 //! `+ - * / **`: the operands, numbers and strings.
 
 use super::{Evaluated, Evaluator, durations, shown};
+use crate::limits::{DIVISION_STEPS, POWER_STEPS};
 use crate::node::{Arithmetic, Node, Operator, Span};
 use crate::{Number, Value, WarningKind};
 
 impl Evaluator<'_> {
     pub(super) fn arithmetic(&mut self, arithmetic: &Arithmetic, span: Span) -> Evaluated {
+        self.steps(arithmetic.rest.iter().map(|(operator, _)| steps_of(*operator)).sum())?;
         let mut rest = arithmetic.rest.iter();
         let mut result = match rest.as_slice() {
             [(operator, right), ..]
@@ -92,6 +94,14 @@ impl Evaluator<'_> {
                 }
             },
         }
+    }
+}
+
+fn steps_of(operator: Operator) -> u64 {
+    match operator {
+        Operator::Add | Operator::Subtract | Operator::Multiply => 1,
+        Operator::Divide => DIVISION_STEPS,
+        Operator::Power => POWER_STEPS,
     }
 }
 

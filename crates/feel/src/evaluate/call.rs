@@ -5,7 +5,8 @@ use std::sync::Arc;
 use smallvec::SmallVec;
 
 use super::{Evaluated, Evaluator, Stop, shown};
-use crate::builtin::{self, Call, CompiledRegex, Overload};
+use crate::builtin::{self, Call, Matcher, Overload};
+use crate::limits::CALL_STEPS;
 use crate::node::{BuiltinCall, FunctionLiteral, Invoke, Kind, Span};
 use crate::value::Function;
 use crate::{Value, WarningKind};
@@ -35,28 +36,30 @@ impl Evaluator<'_> {
             self.steps(argument.scan_steps())?;
             arguments.push(argument);
         }
-        self.call_builtin(node.overload, &arguments, &node.regex, span)
+        self.call_builtin(node.overload, &arguments, node.pattern.as_ref(), span)
     }
 
     fn call_builtin(
         &mut self,
         overload: &'static Overload,
         arguments: &[Value],
-        regex: &CompiledRegex,
+        pattern: Option<&Arc<Matcher>>,
         span: Span,
     ) -> Evaluated {
-        let mut call = Call { evaluator: self, arguments, regex };
+        self.steps(overload.steps)?;
+        let mut call = Call { evaluator: self, arguments, pattern };
         let mut outcome = (overload.function)(&mut call);
         if let Err(Failure::Arguments) = outcome
             && self.dialect().is_dmn()
             && let Some(unwrapped) = without_singletons(arguments)
         {
-            let mut call = Call { evaluator: self, arguments: &unwrapped, regex };
+            let mut call = Call { evaluator: self, arguments: &unwrapped, pattern };
             outcome = (overload.function)(&mut call);
         }
         let reason = match outcome {
             Ok(value) => return self.checked(value),
             Err(Failure::Stop(stop)) => return Err(stop),
+            Err(_) if !self.has_room_for_warning() => return Ok(Value::Null),
             Err(Failure::Null(reason)) => reason,
             Err(Failure::Arguments) => {
                 let arguments: Vec<String> =
@@ -125,9 +128,7 @@ impl Evaluator<'_> {
     ) -> Evaluated {
         let dialect = self.dialect();
         match builtin::resolve(name, names, arguments, dialect, || Value::Null) {
-            Some((overload, arguments)) => {
-                self.call_builtin(overload, &arguments, &CompiledRegex::new(), span)
-            }
+            Some((overload, arguments)) => self.call_builtin(overload, &arguments, None, span),
             None => self.unknown_function(name, span),
         }
     }
@@ -195,6 +196,7 @@ impl Evaluator<'_> {
             return self.call_builtin_value(name, &[], arguments, Span::default());
         }
         let Some(body) = function.body() else { return self.call_native(function, &arguments) };
+        self.steps(CALL_STEPS)?;
         self.enter()?;
         let caller_base = self.base;
         let caller = self.function.replace(function.clone());

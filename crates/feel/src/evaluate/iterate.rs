@@ -92,7 +92,11 @@ impl Evaluator<'_> {
             return Ok(Value::Null);
         }
         match results {
-            Results::Values(values) => self.list(values),
+            Results::Values(values) => {
+                // The elements are counted already.
+                self.bytes(64)?;
+                self.checked(values.into())
+            }
             Results::Partial(list, _) => self.checked(Value::List(list)),
         }
     }
@@ -118,7 +122,7 @@ impl Evaluator<'_> {
         }
         // The same as one after the other.
         self.steps(others.saturating_mul(2).saturating_add(4))?;
-        self.bytes(others.saturating_add(1).saturating_mul(48).saturating_add(64))?;
+        self.bytes(others.saturating_add(1).saturating_mul(24).saturating_add(64))?;
         Ok(Some((from, to)))
     }
 
@@ -141,6 +145,7 @@ impl Evaluator<'_> {
             if self.for_level(inner, body, results)? { Ok(Flow::Continue) } else { Ok(Flow::Break) }
         })?;
         self.meter.depth -= 1;
+        self.set_local(iterator.slot, Value::Null);
         Ok(matches!(flow, Flow::Continue))
     }
 
@@ -263,6 +268,7 @@ impl Evaluator<'_> {
             }
         })?;
         self.meter.depth -= 1;
+        self.set_local(iterator.slot, Value::Null);
         Ok((!invalid).then_some(flow))
     }
 
@@ -312,7 +318,7 @@ impl Evaluator<'_> {
         let entry_test = EntryTest::of(filter);
         let mut elements = list.iter();
         for position in 0..elements.len() {
-            self.steps(1 + elements.scan_steps())?;
+            self.steps(1)?;
             if let Some(decided) = entry_test.as_ref().and_then(|test| test.next(&mut elements)) {
                 kept.extend(decided);
                 continue;

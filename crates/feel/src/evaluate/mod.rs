@@ -20,7 +20,10 @@ pub(crate) use quick::Quick;
 pub(crate) use quick_unary::QuickTest;
 use smallvec::SmallVec;
 
-use crate::limits::{TEXT_STEP_BYTES, VALUE_DEPTH_MAX, WARNING_VALUE_CHARACTERS_MAX, WARNINGS_MAX};
+use crate::limits::{
+    RELEASED_STEP_BYTES, TEXT_STEP_BYTES, VALUE_DEPTH_MAX, WARNING_STEPS,
+    WARNING_VALUE_CHARACTERS_MAX, WARNINGS_MAX,
+};
 use crate::node::{Invoke, Kind, Node, Program, Scoped, Span};
 use crate::session::Meter;
 use crate::value::{Function, Shortened, same};
@@ -58,6 +61,7 @@ pub(crate) struct Evaluator<'a> {
     /// What is left of the budget of the session, taken from there while the evaluation runs.
     meter: Meter,
     warnings: Vec<Warning>,
+    pub(crate) patterns: builtin::RecentPatterns,
 }
 
 /// Evaluates a program against the budget of the session; warnings are added to its list.
@@ -84,6 +88,7 @@ pub(crate) fn run(
         function: None,
         meter: session.meter,
         warnings: session.take_warnings(),
+        patterns: builtin::RecentPatterns::default(),
     };
     // Filled in place: building them first and moving them in costs more than a small expression.
     for _ in 0..program.frame_slots {
@@ -147,11 +152,30 @@ impl Evaluator<'_> {
             Kind::Captured(index) => Ok(self.captured(*index).clone()),
             _ => {
                 self.enter()?;
+                let bytes_left = self.meter.bytes_left;
                 let value = self.eval_compound(node);
                 self.meter.depth -= 1;
-                value
+                if self.meter.bytes_left == bytes_left {
+                    value
+                } else {
+                    self.release(bytes_left, value)
+                }
             }
         }
+    }
+
+    /// Returns the bytes of a node's temporary values to the budget, if its result cannot refer to them. Building them
+    /// is then charged in steps.
+    #[inline(never)]
+    fn release(&mut self, bytes_left_before: u64, value: Evaluated) -> Evaluated {
+        let value = value?;
+        if !is_shared(&value) {
+            let built = bytes_left_before.saturating_sub(self.meter.bytes_left);
+            let released = built.saturating_sub(value.extent().bytes);
+            self.meter.bytes_left += released;
+            self.steps(released / RELEASED_STEP_BYTES)?;
+        }
+        Ok(value)
     }
 
     // Arms only call, so that the frame of this function stays small: it is on the stack once for
@@ -289,11 +313,11 @@ impl Evaluator<'_> {
         }
         let Some(Global::Missing) = self.globals.get(index) else { return };
         let Some(name) = self.program.variables.get(index) else { return };
-        let message = match &**name {
-            "?" => "No input value found.".to_string(),
-            name => format!("No variable found with name '{name}'"),
-        };
-        self.warn(WarningKind::NoVariableFound, span, format_args!("{message}"));
+        let kind = WarningKind::NoVariableFound;
+        match &**name {
+            "?" => self.warn(kind, span, format_args!("No input value found.")),
+            name => self.warn(kind, span, format_args!("No variable found with name '{name}'")),
+        }
     }
 
     #[inline]
@@ -352,6 +376,8 @@ impl Evaluator<'_> {
             self.set_local(entry.slot, value.clone());
             values.push((entry.key.clone(), value));
         }
+        // A slot must not keep alive what `release` has returned to the budget.
+        entries.iter().for_each(|entry| self.set_local(entry.slot, Value::Null));
         self.context(Context::from(values))
     }
 
@@ -385,6 +411,10 @@ impl Evaluator<'_> {
             }
             None => Err(self.steps_exceeded()),
         }
+    }
+
+    pub(crate) fn steps_left(&self) -> u64 {
+        self.meter.steps_left
     }
 
     #[cold]
@@ -430,13 +460,19 @@ impl Evaluator<'_> {
 
     #[cold]
     pub(crate) fn warn(&mut self, kind: WarningKind, span: Span, message: fmt::Arguments<'_>) {
-        if self.warnings.len() < WARNINGS_MAX {
+        if self.has_room_for_warning() {
+            // Dropped warnings make room again. If the budget ends here, the next step fails.
+            self.meter.steps_left = self.meter.steps_left.saturating_sub(WARNING_STEPS);
             // A function that another expression made has its places in the text of that.
             let body = self.function.as_ref().and_then(Function::body);
             let is_other = body.is_some_and(|body| body.text != self.program.text);
             let span = if is_other { 0..0 } else { span.start as usize..span.end as usize };
             self.warnings.push(Warning { kind, message: message.to_string(), span });
         }
+    }
+
+    fn has_room_for_warning(&self) -> bool {
+        self.warnings.len() < WARNINGS_MAX
     }
 
     /// Warns that a value is of another type than needed.

@@ -43,7 +43,7 @@ impl Evaluator<'_> {
                 self.enter()?;
                 let mut values = Vec::with_capacity(list.len());
                 for element in list {
-                    self.steps(1)?;
+                    self.steps(1 + element.scan_steps())?;
                     values.push(self.member(&element, key, span)?);
                 }
                 self.meter.depth -= 1;
@@ -69,6 +69,9 @@ impl Evaluator<'_> {
     fn warn_no_entry(&mut self, context: &Context, key: &str, span: Span) -> Value {
         /// Keys that the warning lists.
         const KEYS_MAX: usize = 20;
+        if !self.has_room_for_warning() {
+            return Value::Null;
+        }
         let keys = context.entries().iter().take(KEYS_MAX);
         let keys: Vec<String> = keys.map(|(key, _)| format!("'{key}'")).collect();
         let keys = keys.join(", ");
@@ -82,6 +85,9 @@ impl Evaluator<'_> {
 
     #[cold]
     fn warn_no_property(&mut self, value: &Value, key: &str, span: Span) {
+        if !self.has_room_for_warning() {
+            return;
+        }
         let names: Vec<String> =
             property_names(value).iter().map(|name| format!("'{name}'")).collect();
         let (value, names) = (shown(value), names.join(", "));

@@ -286,11 +286,8 @@ impl Parser<'_> {
             return Kind::UnknownFunction(name.into());
         };
         self.impure |= overload.impure;
-        Kind::Builtin(Box::new(BuiltinCall {
-            overload,
-            arguments: arguments.into(),
-            regex: std::sync::OnceLock::new(),
-        }))
+        let pattern = builtin::compile_pattern(overload, &arguments, dialect);
+        Kind::Builtin(Box::new(BuiltinCall { overload, arguments: arguments.into(), pattern }))
     }
 
     /// Arguments in parentheses, with their names if they have names.

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 
 use super::extent::Extent;
-use super::list::SCANS_MAX;
+use super::lazy::{self, Scans};
 use super::{Value, msgpack};
 
 /// A shared context. Cloning copies a pointer. Keys are unique.
@@ -18,18 +17,8 @@ pub struct Context(Arc<Inner>);
 pub(super) type Entry = (Arc<str>, Value);
 
 enum Inner {
-    Entries {
-        entries: Entries,
-        extent: Extent,
-    },
-    Packed {
-        bytes: Bytes,
-        count: usize,
-        depth: u16,
-        entries: OnceLock<Entries>,
-        /// How often a key was looked for; often enough, and all entries are read.
-        scans: AtomicU32,
-    },
+    Entries { entries: Entries, extent: Extent },
+    Packed { bytes: Bytes, count: usize, depth: u16, entries: OnceLock<Entries>, scans: Scans },
 }
 
 struct Entries {
@@ -60,9 +49,6 @@ impl Entries {
     }
 }
 
-/// Bytes up to which searching unread entries is nearly free.
-const SCAN_SHORT_BYTES: usize = 512;
-
 /// Entries up to which a look-up simply compares all keys.
 const LINEAR_ENTRIES_MAX: usize = 16;
 
@@ -74,7 +60,7 @@ impl Context {
 
     /// The context of MessagePack keys and values in `bytes`, nesting at most `depth` levels.
     pub(super) fn packed(bytes: Bytes, count: usize, depth: u16) -> Context {
-        let (entries, scans) = (OnceLock::new(), AtomicU32::new(0));
+        let (entries, scans) = (OnceLock::new(), Scans::default());
         Context(Arc::new(Inner::Packed { bytes, count, depth, entries, scans }))
     }
 
@@ -107,10 +93,11 @@ impl Context {
                 if let Some(entries) = entries.get() {
                     return entries.get(key).cloned();
                 }
-                if bytes.len() <= SCAN_SHORT_BYTES
-                    || scans.fetch_add(1, Ordering::Relaxed) < SCANS_MAX
-                {
-                    return msgpack::entry(bytes, *count, key, *depth);
+                if scans.admit(bytes.len()) {
+                    let value = msgpack::entry(bytes, *count, key, *depth)?;
+                    if lazy::may_copy(&value) {
+                        return Some(value);
+                    }
                 }
                 read(bytes, *count, *depth, entries).get(key).cloned()
             }
@@ -122,7 +109,10 @@ impl Context {
     pub(crate) fn with_entry<R>(&self, key: &str, show: impl FnOnce(Option<&Value>) -> R) -> R {
         match &*self.0 {
             Inner::Entries { entries, .. } => show(entries.get(key)),
-            Inner::Packed { .. } => show(self.get(key).as_ref()),
+            Inner::Packed { entries, .. } => match entries.get() {
+                Some(entries) => show(entries.get(key)),
+                None => show(self.get(key).as_ref()),
+            },
         }
     }
 
@@ -141,18 +131,19 @@ impl Context {
         }
     }
 
-    /// Bytes to be read before an entry is found; 0 if they are in memory.
-    pub(super) fn unread_bytes(&self) -> usize {
+    #[inline]
+    pub(super) fn access_steps(&self) -> u64 {
         match &*self.0 {
-            Inner::Packed { bytes, entries, .. } if entries.get().is_none() => bytes.len(),
-            _ => 0,
+            Inner::Packed { bytes, depth, .. } => lazy::access_steps(bytes.len(), *depth),
+            Inner::Entries { .. } => 0,
         }
     }
 
     /// The context with this entry: replaced in place, or added at the end.
     #[must_use]
     pub fn with(&self, key: &str, value: Value) -> Context {
-        let mut entries = self.entries().to_vec();
+        let mut entries = Vec::with_capacity(self.len() + 1);
+        entries.extend_from_slice(self.entries());
         match entries.iter_mut().find(|(existing, _)| &**existing == key) {
             Some(entry) => entry.1 = value,
             None => entries.push((key.into(), value)),

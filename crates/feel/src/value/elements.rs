@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::msgpack::read;
-use super::{Context, Value};
+use super::{Context, List, Value, lazy};
 use crate::msgpack::{Head, end_of_text, head, skip, skip_values};
 
 /// Iterates over the elements of an array still in MessagePack.
@@ -13,11 +13,24 @@ pub struct Elements<'a> {
     at: usize,
     left: usize,
     depth: u16,
+    /// The list that keeps the large elements; none while it is being decoded.
+    list: Option<&'a List>,
 }
 
 impl<'a> Elements<'a> {
     pub(super) fn new(bytes: &'a Bytes, count: usize, depth: u16) -> Elements<'a> {
-        Elements { bytes, at: 0, left: count, depth: depth.saturating_sub(1) }
+        Elements { bytes, at: 0, left: count, depth: depth.saturating_sub(1), list: None }
+    }
+
+    pub(super) fn of(self, list: &'a List) -> Elements<'a> {
+        Elements { list: Some(list), ..self }
+    }
+
+    /// The element that was just read; the list's own copy if it is large.
+    #[inline]
+    fn shared(&self, element: Value) -> Value {
+        let Some(list) = self.list.filter(|_| !lazy::may_copy(&element)) else { return element };
+        list.as_slice().get(list.len().saturating_sub(self.left + 1)).cloned().unwrap_or(element)
     }
 
     /// Decides about the next element by its entry with this key, reading nothing else of it: the
@@ -45,7 +58,7 @@ impl<'a> Elements<'a> {
             self.left = self.left.saturating_sub(1);
             return Some(kept.then(|| {
                 let entries = self.bytes.slice(start..end);
-                Value::Context(Context::packed(entries, count, self.depth))
+                self.shared(Value::Context(Context::packed(entries, count, self.depth)))
             }));
         }
         None
@@ -63,7 +76,7 @@ impl Iterator for Elements<'_> {
         match read(self.bytes, self.at, self.depth) {
             Ok((value, next)) => {
                 self.at = next;
-                Some(value)
+                Some(self.shared(value))
             }
             Err(_) => {
                 // Malformed bytes, which were trusted: they hold nothing more.

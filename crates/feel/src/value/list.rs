@@ -1,13 +1,13 @@
 //! Lists: shared, and read from MessagePack when their elements are asked for.
 
 use std::fmt;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 
 use super::elements::Elements;
 use super::extent::Extent;
+use super::lazy::{self, Scans};
 use super::{Value, msgpack};
 use crate::msgpack::write_integer;
 
@@ -16,29 +16,14 @@ use crate::msgpack::write_integer;
 pub struct List(Arc<Inner>);
 
 enum Inner {
-    Values {
-        values: Vec<Value>,
-        extent: Extent,
-    },
-    Packed {
-        bytes: Bytes,
-        count: usize,
-        depth: u16,
-        values: OnceLock<Vec<Value>>,
-        /// How often an element was looked for; often enough, and all are read.
-        scans: AtomicU32,
-    },
+    Values { values: Vec<Value>, extent: Extent },
+    Packed { bytes: Bytes, count: usize, depth: u16, values: OnceLock<Vec<Value>>, scans: Scans },
 }
-
-/// Elements from the start up to which finding one is nearly free.
-const SCAN_SHORT: usize = 16;
-/// Searches for an element after which it is cheaper to read all of them once.
-pub(super) const SCANS_MAX: u32 = 4;
 
 impl List {
     /// The list of MessagePack elements in `bytes`, nesting at most `depth` levels.
     pub(super) fn packed(bytes: Bytes, count: usize, depth: u16) -> List {
-        let (values, scans) = (OnceLock::new(), AtomicU32::new(0));
+        let (values, scans) = (OnceLock::new(), Scans::default());
         List(Arc::new(Inner::Packed { bytes, count, depth, values, scans }))
     }
 
@@ -76,10 +61,11 @@ impl List {
                 if index >= *count {
                     return None;
                 }
-                if values.get().is_none()
-                    && (index < SCAN_SHORT || scans.fetch_add(1, Ordering::Relaxed) < SCANS_MAX)
-                {
-                    return Some(msgpack::element(bytes, index, *depth));
+                if values.get().is_none() && scans.admit(bytes.len()) {
+                    let value = msgpack::element(bytes, index, *depth);
+                    if lazy::may_copy(&value) {
+                        return Some(value);
+                    }
                 }
                 self.as_slice().get(index).cloned()
             }
@@ -96,21 +82,23 @@ impl List {
         }
     }
 
-    /// The elements one after the other, without keeping what is read on the way.
+    /// The elements one after the other. The first passes over MessagePack keep nothing, unless an element is large.
     pub fn iter(&self) -> ListIter<'_> {
         match &*self.0 {
-            Inner::Packed { bytes, count, depth, values, .. } if values.get().is_none() => {
-                ListIter::Packed(Elements::new(bytes, *count, *depth))
+            Inner::Packed { bytes, count, depth, values, scans }
+                if values.get().is_none() && scans.admit(bytes.len()) =>
+            {
+                ListIter::Packed(Elements::new(bytes, *count, *depth).of(self))
             }
             _ => ListIter::Slice(self.as_slice().iter()),
         }
     }
 
-    /// Bytes to be read before an element is found or all are seen; 0 if they are in memory.
-    pub(super) fn unread_bytes(&self) -> usize {
+    #[inline]
+    pub(super) fn access_steps(&self) -> u64 {
         match &*self.0 {
-            Inner::Packed { bytes, values, .. } if values.get().is_none() => bytes.len(),
-            _ => 0,
+            Inner::Packed { bytes, depth, .. } => lazy::access_steps(bytes.len(), *depth),
+            Inner::Values { .. } => 0,
         }
     }
 
@@ -199,15 +187,6 @@ impl ListIter<'_> {
                 Some(kept.then(|| element.clone()))
             }
             ListIter::Packed(values) => values.next_if(key, keeps),
-        }
-    }
-
-    /// Steps that looking into the next element costs; none where that was counted with the list.
-    #[inline]
-    pub(crate) fn scan_steps(&self) -> u64 {
-        match self {
-            ListIter::Slice(values) => values.as_slice().first().map_or(0, Value::scan_steps),
-            ListIter::Packed(_) => 0,
         }
     }
 }

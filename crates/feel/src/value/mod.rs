@@ -8,6 +8,7 @@ mod elements;
 mod extent;
 mod index_key;
 mod json;
+mod lazy;
 mod list;
 pub(crate) mod msgpack;
 mod range;
@@ -158,15 +159,12 @@ impl Value {
         }
     }
 
-    /// Steps that looking something up in the value costs, because it is not read yet, or looking
-    /// it up elsewhere, because it is a long text.
+    /// The steps of a look-up in the value, or of using a long text as a key. They do not depend on what is decoded.
     #[inline]
     pub(crate) fn scan_steps(&self) -> u64 {
-        /// Bytes of MessagePack that are passed over in about the time of a step.
-        const STEP_BYTES: u64 = 128;
         match self {
-            Value::List(list) => list.unread_bytes() as u64 / STEP_BYTES,
-            Value::Context(context) => context.unread_bytes() as u64 / STEP_BYTES,
+            Value::List(list) => list.access_steps(),
+            Value::Context(context) => context.access_steps(),
             Value::String(text) => (text.len() / TEXT_STEP_BYTES) as u64,
             _ => 0,
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use skep_feel::{Environment, Expression, Value};
 use skep_random::feel::choices::Random;
+use skep_random::feel::patterns;
 
 fn evaluate(expression: &str, text: &str, pattern: &str) -> String {
     let variables =
@@ -13,38 +14,23 @@ fn evaluate(expression: &str, text: &str, pattern: &str) -> String {
     evaluation.unwrap_or_else(|error| panic!("{pattern}: {error}")).value.to_json()
 }
 
-fn pick<'a>(random: &mut Random, from: &[&'a str]) -> &'a str {
-    from[random.below(from.len())]
-}
-
-fn pattern(random: &mut Random, depth: usize) -> String {
-    let term = |random: &mut Random| match random.below(if depth > 0 { 8 } else { 5 }) {
-        0 => pick(random, &["^", "$", r"\b", r"\B", "|", "(?<=a)", "(?<!b.)"]).to_owned(),
-        1..5 => {
-            let class = pick(random, &["a", "b", ".", ".", "[ab]", r"\W"]);
-            format!("{class}{}", pick(random, &["", "*", "*", "+", "{2,}", "?", "*?", "*+"]))
-        }
-        _ => {
-            let open = pick(random, &["(", "(?=", "(?=", "(?!", "(?>"]);
-            let quantifier = if open == "(" { pick(random, &["", "?", "*", "{2}"]) } else { "" };
-            format!("{open}{}){quantifier}", pattern(random, depth - 1))
-        }
-    };
-    (0..=random.below(3)).map(|_| term(random)).collect()
-}
-
-/// A look-ahead rules out the automaton, and a back-reference also the memoization.
+/// A back-reference rules out the memoization. An exponential alternative makes backtracking give way to the automaton.
 #[test]
 fn automaton_memoization_and_plain_backtracking_agree() {
     let mut random = Random(66);
-    for _ in 0..10_000 {
-        let body = format!("({})", pattern(&mut random, 2));
-        let characters = ["a", "a", "a", "b", "b", " ", "é", "\n", "\u{301}"];
-        let text: String = (0..random.below(10)).map(|_| pick(&mut random, &characters)).collect();
-        let [automaton, memoized, plain] = ["()", "(?=)()", r"(?<z>)\k<z>"].map(|suffix| {
-            evaluate(r#"[matches(t, p), replace(t, p, "[$1]")]"#, &text, &format!("{body}{suffix}"))
-        });
-        assert_eq!((&automaton, &memoized), (&plain, &plain), "{body} in {text:?}");
+    for round in 0..10_000 {
+        let body = format!("({})", patterns::pattern(&mut random, 2));
+        let text = patterns::text(&mut random);
+        let result = |pattern: String| {
+            evaluate(r#"[matches(t, p), replace(t, p, "[$1]")]"#, &text, &pattern)
+        };
+        let plain = result(format!(r"{body}(?<z>)\k<z>"));
+        assert_eq!(result(format!("{body}()")), plain, "{body} in {text:?}");
+        // That is slow, so the unit tests of the automaton compare more.
+        if round % 200 == 0 {
+            let exponential = "(?:|)".repeat(14);
+            assert_eq!(result(format!("{exponential}#|{body}")), plain, "{body} in {text:?}");
+        }
     }
 }
 

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use skep_feel::{
-    Dialect, Environment, Evaluation, EvaluationError, Expression, Names, ParseError, Syntax,
+    Budget, Dialect, Environment, Evaluation, EvaluationError, Expression, Names, ParseError,
+    Syntax,
 };
 
 fn parse(text: &str, names: &Names) -> Result<Expression, ParseError> {
@@ -12,7 +13,8 @@ fn parse(text: &str, names: &Names) -> Result<Expression, ParseError> {
 
 fn evaluate(text: &str) -> Result<Evaluation, EvaluationError> {
     let expression = parse(text, &Names::none()).unwrap();
-    expression.evaluate(&BTreeMap::new(), &Environment::at(0))
+    let budget = Budget { steps_max: 1_000_000, ..Budget::default() };
+    expression.evaluate(&BTreeMap::new(), &Environment { budget, ..Environment::at(0) })
 }
 
 #[test]
@@ -20,8 +22,12 @@ fn patterns_that_refer_back_take_no_exponential_time() {
     let text = "a".repeat(64);
     for pattern in [r"^(a*)*\1b", r"^(a|aa)+\1b", r"(((a*)*)*)\1b", r"^(.*)*(.*)*\1\2c"] {
         let error = evaluate(&format!(r#"matches("{text}", "{pattern}")"#)).unwrap_err();
-        assert!(error.to_string().contains("too many steps"), "{pattern}: {error}");
+        assert!(matches!(error, EvaluationError::StepsExceeded(_)), "{pattern}: {error}");
     }
+    // The limits of a search end it before the budget does.
+    let text = "a".repeat(300_000);
+    let error = evaluate(&format!(r#"matches("{text}", "^((a)|b)*\1c")"#)).unwrap_err();
+    assert!(error.to_string().contains("too many steps"), "{error}");
 }
 
 #[test]

@@ -128,7 +128,6 @@ pub fn file(
     }
     for (decision, (found, sound)) in model.decisions().iter().zip(&all) {
         traced(xml, &models, &decision.id, found, *sound, counts);
-        // A cached regular expression costs fewer steps, so an evaluation that ran out of them may now succeed.
         if found.output.is_err() {
             continue;
         }
@@ -139,8 +138,6 @@ pub fn file(
             let large = Environment { budget: LARGE, ..environment.clone() };
             let large = model.evaluate(&decision.id, &variables(), &large).unwrap();
             assert_eq!(shown(&warm), shown(&large), "{xml}: a larger budget, another outcome");
-            assert!(warm.steps_spent <= found.steps_spent, "{xml}: evaluated again, more steps");
-            let warm = DecisionEvaluation { steps_spent: found.steps_spent, ..warm };
             assert_eq!(shown(found), shown(&warm), "{xml}: evaluated again, another outcome");
         }
     }

@@ -17,8 +17,12 @@ const QUICK: Budget = Budget { steps_max: 1_000, bytes_max: 64 * 1024, depth_max
 /// What the evaluations may use that are repeated.
 const SMALL: Budget = Budget { steps_max: 4_000, bytes_max: 128 * 1024, depth_max: 600 };
 
-/// The larger budget in which they are done once more; in one of eight it is the default.
+/// The larger budget in which they are done once more; in one of eight it is [`LARGEST`].
 const LARGE: Budget = Budget { steps_max: 40_000, bytes_max: 1024 * 1024, depth_max: 600 };
+
+/// The largest budget that an unoptimised build exhausts within a second.
+const LARGEST: Budget =
+    Budget { steps_max: 2_000_000, bytes_max: 64 * 1024 * 1024, depth_max: 600 };
 
 pub const DIALECTS: [Dialect; 2] = [Dialect::Camunda, Dialect::Dmn];
 
@@ -112,14 +116,15 @@ pub fn evaluation(
         let second = again.evaluate(&variables(), &environment);
         assert_eq!(shown(&first), shown(&second), "{text}: the same inputs, another outcome");
 
-        // What the first evaluation read and compiled costs less now, and changes nothing else.
         let warm = expression.evaluate(&first_variables, &environment);
-        let is_default = of_variables.clone().once_in(8);
-        let budget = if is_default { Budget::default() } else { LARGE };
+        let is_largest = of_variables.clone().once_in(8);
+        let budget = if is_largest { LARGEST } else { LARGE };
         let of_large = Environment { budget, ..environment.clone() };
         let large = expression.evaluate(&variables(), &of_large);
-        if first.is_ok() {
+        if sound {
             assert_eq!(shown(&first), shown(&warm), "{text}: evaluated again, another outcome");
+        }
+        if first.is_ok() {
             assert_eq!(shown(&first), shown(&large), "{text}: a larger budget, another outcome");
             // How variables are held changes nothing either.
             let read = variables().into_iter();

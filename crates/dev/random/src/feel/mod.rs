@@ -8,4 +8,5 @@ pub mod expressions;
 pub mod functions;
 pub mod literals;
 pub mod mutation;
+pub mod patterns;
 pub mod values;

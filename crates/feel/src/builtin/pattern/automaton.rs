@@ -1,21 +1,38 @@
 //! Matching in linear time, with the automata of `regex-automata`.
 //!
-//! They have no look-around, and only simple anchors. So whether their result is exact depends on the pattern and on
+//! A lazy DFA finds the bounds of a match. Each call builds its own, so the work that it reports depends only on the
+//! pattern and the text.
+//!
+//! Automata have no look-around, and only simple anchors. So whether their result is exact depends on the pattern and on
 //! the text: Java's `$` is the end of the text only if no line terminator ends it.
 
-use regex_automata::meta::Regex;
+use regex_automata::hybrid::dfa::DFA;
+use regex_automata::hybrid::regex::{Cache, Regex};
+use regex_automata::nfa::thompson::pikevm::PikeVM;
+use regex_automata::nfa::thompson::{self, WhichCaptures};
+use regex_automata::{Anchored, Input, MatchKind};
 use regex_syntax::hir::{self, Hir, Look};
 
 use super::anchor::is_combining_mark;
+use super::backtracking::Groups;
 use super::syntax::{Anchor, Node, Terminators};
 use crate::limits::REGEX_MEMORY_BYTES_MAX;
 
 /// The line terminators of Java that the automata do not know.
 const OTHER_TERMINATORS: [char; 3] = ['\u{85}', '\u{2028}', '\u{2029}'];
 
-#[derive(Debug)]
+/// Bytes of text that a DFA reads in about the time of a step.
+const READ_BYTES_A_STEP: usize = 8;
+
+/// Bytes of DFA states that are built in about the time of a step.
+const BUILT_BYTES_A_STEP: usize = 2;
+
+/// The DFA's states exceed [`REGEX_MEMORY_BYTES_MAX`].
+pub(super) struct TooLarge;
+
 pub(super) struct Automaton {
-    pub(super) regex: Regex,
+    regex: Regex,
+    cache: Cache,
     /// The distinct anchors of the pattern.
     anchors: Vec<Anchor>,
     /// A loop whose body can match the empty string finds the same texts, but may end elsewhere in them.
@@ -27,13 +44,51 @@ impl Automaton {
     pub(super) fn of(root: &Node) -> Option<Automaton> {
         let mut anchors = Vec::new();
         let hir = translate(root, &mut anchors)?;
-        let config = Regex::config().nfa_size_limit(Some(REGEX_MEMORY_BYTES_MAX)).dfa(false);
-        let regex = Regex::builder().configure(config).build_from_hir(&hir).ok()?;
+        let dfa = |nfa: thompson::Config, kind: MatchKind| {
+            let nfa = nfa.nfa_size_limit(Some(REGEX_MEMORY_BYTES_MAX));
+            let nfa = thompson::Compiler::new().configure(nfa).build_from_hir(&hir).ok()?;
+            let config = DFA::config().match_kind(kind).cache_capacity(REGEX_MEMORY_BYTES_MAX);
+            let config = config.skip_cache_capacity_check(true).minimum_cache_clear_count(Some(0));
+            DFA::builder().configure(config).build_from_nfa(nfa).ok()
+        };
+        let reverse = thompson::Config::new().reverse(true).which_captures(WhichCaptures::None);
+        let regex = Regex::builder().build_from_dfas(
+            dfa(thompson::Config::new(), MatchKind::LeftmostFirst)?,
+            dfa(reverse, MatchKind::All)?,
+        );
+        let cache = regex.create_cache();
         let repeats_nothing = |node: &Node| match node {
             Node::Repeat(quantifier, body) => quantifier.max != Some(1) && body.lengths().0 == 0,
             _ => false,
         };
-        Some(Automaton { regex, anchors, has_exact_positions: !root.any(&repeats_nothing) })
+        Some(Automaton { regex, cache, anchors, has_exact_positions: !root.any(&repeats_nothing) })
+    }
+
+    /// The steps of all its searches so far.
+    pub(super) fn steps(&self) -> u64 {
+        let (forward, reverse) = self.cache.as_parts();
+        let read = forward.search_total_len() + reverse.search_total_len();
+        (read / READ_BYTES_A_STEP + self.cache.memory_usage() / BUILT_BYTES_A_STEP) as u64
+    }
+
+    /// The bounds of the first match that starts at `from` or later.
+    pub(super) fn find(
+        &mut self,
+        text: &str,
+        from: usize,
+    ) -> Result<Option<(usize, usize)>, TooLarge> {
+        let found = self.regex.try_search(&mut self.cache, &Input::new(text).range(from..));
+        Ok(found.map_err(|_| TooLarge)?.map(|it| (it.start(), it.end())))
+    }
+
+    /// The groups of the match with these bounds, in time proportional to its length times the states.
+    pub(super) fn groups(&self, text: &str, (start, end): (usize, usize)) -> Option<Groups> {
+        let machine = PikeVM::new_from_nfa(self.regex.forward().get_nfa().clone()).ok()?;
+        let mut captures = machine.create_captures();
+        let input = Input::new(text).range(start..end).anchored(Anchored::Yes);
+        machine.search(&mut machine.create_cache(), &input, &mut captures);
+        let groups = captures.iter().map(|span| span.map(|it| (it.start, it.end)));
+        captures.is_match().then(|| groups.collect())
     }
 
     /// Whether the anchors hold at the same positions of this text as those of the pattern.
@@ -91,4 +146,63 @@ fn look(anchor: Anchor) -> Option<Look> {
         Anchor::WordBoundary { is_negated: true, .. } => Look::WordAsciiNegate,
         Anchor::PreviousMatch => return None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_random::feel::choices::Random;
+    use skep_random::feel::patterns;
+
+    use super::Automaton;
+    use crate::builtin::pattern::backtracking::Search;
+    use crate::builtin::pattern::java;
+    use crate::builtin::pattern::program::Program;
+
+    fn automaton(pattern: &str) -> Automaton {
+        Automaton::of(&java::parse(pattern, "").unwrap().root).unwrap()
+    }
+
+    #[test]
+    fn a_search_is_charged_for_the_text_that_it_reads() {
+        let text = "A".repeat(80_000);
+        for (pattern, reads_all) in [("[A-Z]+?", false), (".*[^A-Z]|[A-Z]", true)] {
+            let mut automaton = automaton(pattern);
+            let before = automaton.steps();
+            assert_eq!(automaton.find(&text, 0).ok(), Some(Some((0, 1))));
+            assert_eq!(automaton.steps() - before >= 10_000, reads_all, "{pattern}");
+        }
+    }
+
+    #[test]
+    fn an_exact_automaton_finds_what_backtracking_finds() {
+        let (mut random, mut compared) = (Random(66), 0);
+        for _ in 0..5_000 {
+            let pattern = format!("({})", patterns::pattern(&mut random, 2));
+            let Ok(parsed) = java::parse(&pattern, "") else { continue };
+            let Some(mut automaton) = Automaton::of(&parsed.root) else { continue };
+            let (program, text) = (Program::of(&parsed), patterns::text(&mut random));
+            if !automaton.is_exact_for(&text) {
+                continue;
+            }
+            for from in (0..=text.len()).filter(|it| text.is_char_boundary(*it)) {
+                let expected = Search::new(&program, &text, from, 1_000_000).find(from).unwrap();
+                let found = automaton.find(&text, from).ok().unwrap();
+                assert_eq!(found.is_some(), expected.is_some(), "{pattern} in {text:?}");
+                if let (Some(bounds), Some(expected), true) =
+                    (found, expected, automaton.has_exact_positions)
+                {
+                    let groups = automaton.groups(&text, bounds).unwrap();
+                    assert_eq!(groups[..2], expected[..2], "{pattern} in {text:?}");
+                    compared += 1;
+                }
+            }
+        }
+        assert!(compared > 500, "{compared}");
+    }
+
+    #[test]
+    fn groups_see_the_text_around_the_match() {
+        let groups = automaton(r"(a)\b|(a)").groups("xab", (1, 2));
+        assert_eq!(groups, Some(vec![Some((1, 2)), None, Some((1, 2))]));
+    }
 }

@@ -1,4 +1,4 @@
-//! The backtracking matcher, for what automata cannot do. It does not recurse, and counts its work, so that no pattern
+//! The backtracking matcher. It does not recurse, and counts its work, so that no pattern
 //! can hold a partition. `fancy-regex` reports no such count, and has other rules for loops and anchors than Java.
 
 use std::collections::BTreeSet;
@@ -6,11 +6,14 @@ use std::ops::RangeInclusive;
 
 use super::anchor;
 use super::program::{Address, Instruction, Program, Register};
-use super::syntax::{BackReference, Class, Folding, Quantifier, contains};
-use crate::limits::{REGEX_STACK_MAX, REGEX_STEPS_MAX};
+use super::syntax::{Anchor, BackReference, Class, Folding, Quantifier, contains};
+use crate::limits::REGEX_STACK_MAX;
 
 /// Instructions and characters that take about the time of a step.
 const WORK_PER_STEP: u64 = 8;
+
+/// The steps of setting up a search.
+const SEARCH_STEPS: u64 = 3;
 
 /// The work of looking up and storing a failed position.
 const MEMOIZATION_WORK: u64 = 8;
@@ -21,7 +24,7 @@ const UNSET: usize = usize::MAX;
 /// Start and end of the whole match and of each group.
 pub(super) type Groups = Vec<Option<(usize, usize)>>;
 
-/// The search exceeds [`REGEX_STEPS_MAX`] or [`REGEX_STACK_MAX`].
+/// The search exceeds its steps or [`REGEX_STACK_MAX`].
 #[derive(Debug)]
 pub(super) struct TooExpensive;
 
@@ -64,10 +67,16 @@ pub(super) struct Search<'a> {
     tried: BTreeSet<(Address, usize)>,
     memos: Vec<Option<Run>>,
     work: u64,
+    work_max: u64,
 }
 
 impl<'a> Search<'a> {
-    pub(super) fn new(program: &'a Program, text: &'a str, previous_match: usize) -> Self {
+    pub(super) fn new(
+        program: &'a Program,
+        text: &'a str,
+        previous_match: usize,
+        steps_max: u64,
+    ) -> Self {
         Self {
             program,
             text,
@@ -80,25 +89,51 @@ impl<'a> Search<'a> {
             tried: BTreeSet::new(),
             memos: vec![None; program.memos],
             work: (program.registers + program.memos) as u64,
+            work_max: steps_max * WORK_PER_STEP,
         }
     }
 
     /// The steps of the evaluation that it has taken.
     pub(super) fn steps(&self) -> u64 {
-        1 + self.work / WORK_PER_STEP
+        SEARCH_STEPS + self.work / WORK_PER_STEP
     }
 
     /// The first match that starts at `from` or later.
     pub(super) fn find(&mut self, from: usize) -> Result<Option<Groups>, TooExpensive> {
         for start in (from..=self.text.len()).filter(|it| self.text.is_char_boundary(*it)) {
+            if !self.may_start_at(start) {
+                self.work += 1;
+                if self.work > self.work_max {
+                    return Err(TooExpensive);
+                }
+                continue;
+            }
             if self.matches_at(start)? {
                 let groups = (1..=self.program.groups).map(|group| self.group(group));
                 return Ok(Some(
                     [Some((start, self.position))].into_iter().chain(groups).collect(),
                 ));
             }
+            if let Some(Instruction::Anchor(Anchor::TextStart)) = self.program.instructions.first()
+            {
+                break;
+            }
         }
         Ok(None)
+    }
+
+    /// False if the first instruction needs another character than the one at this position.
+    #[inline]
+    fn may_start_at(&self, start: usize) -> bool {
+        let Some(Instruction::Characters { class, min: 1.., .. }) =
+            self.program.instructions.first()
+        else {
+            return true;
+        };
+        self.text
+            .get(start..)
+            .and_then(|rest| rest.chars().next())
+            .is_some_and(|it| contains(class, it))
     }
 
     fn matches_at(&mut self, start: usize) -> Result<bool, TooExpensive> {
@@ -106,7 +141,7 @@ impl<'a> Search<'a> {
         while let Some(instruction) = self.program.instructions.get(self.address) {
             self.work += 1;
             let stack = self.choices.len() + self.undo.len() + self.tried.len();
-            if self.work > REGEX_STEPS_MAX * WORK_PER_STEP || stack > REGEX_STACK_MAX {
+            if self.work > self.work_max || stack > REGEX_STACK_MAX {
                 return Err(TooExpensive);
             }
             if matches!(instruction, Instruction::Match) {

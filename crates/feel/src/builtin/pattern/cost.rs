@@ -1,57 +1,70 @@
-//! The cost of an automaton, in steps. Automata do not count their work, so it is estimated from the pattern: how much
-//! each byte of text takes, and whether the search for the next match may read all the rest again.
+//! The size of a pattern, and the steps that follow from it where the work cannot be counted.
 
-use super::syntax::{Class, Node};
+use super::syntax::{Anchor, Class, Node};
 
-/// Bytes of text that an automaton passes in about the time of a step, for each [`FREE_STATES`].
-const SCANNED_BYTES_A_STEP: u64 = 64;
+/// Bytes of a match, times the states of the automaton, whose groups are found in about the time of a step.
+const STATE_BYTES_A_STEP: u64 = 4;
 
-/// States that weigh as little as one: common patterns become tables, whatever they say.
-const FREE_STATES: u64 = 16;
+/// Steps that parsing counts for each byte of a pattern.
+pub(super) const COMPILED_STEPS_A_BYTE: u64 = 16;
 
-/// Most matches end soon after they begin; a search for the next one counts this part of the rest.
-const SEARCHED_AGAIN: u64 = 16;
-
-/// Steps that compiling counts for each byte of a pattern.
-pub(super) const COMPILED_STEPS_A_BYTE: u64 = 100;
+/// Steps of building the smallest automaton.
+const BUILD_STEPS: u64 = 2_000;
 
 /// Further steps for each range of a class, as often as counted repetitions copy it.
-const COPIED_STEPS_A_RANGE: u64 = 2;
+const COPIED_STEPS_A_RANGE: u64 = 20;
 
-/// Steps that compiling counts at most for copies: then it reaches the limit of memory.
-const COPIED_STEPS_MAX: u64 = 200_000;
+/// Steps that building counts at most for copies: then it reaches the limit of memory.
+const COPIED_STEPS_MAX: u64 = 1_000_000;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Cost {
+    bytes: u64,
     states: u64,
-    ranges: u64,
-    /// Whether matches have a longest length, so that all of them are found in one pass.
-    is_bounded: bool,
+    /// The ranges of all classes, which are most of a compiled pattern's memory.
+    pub(super) ranges: u64,
+    copied_ranges: u64,
+    /// Whether an automaton can express the pattern.
+    pub(super) is_regular: bool,
 }
 
 impl Cost {
-    pub(super) fn of(root: &Node) -> Cost {
+    pub(super) fn of(root: &Node, bytes: usize) -> Cost {
+        let needs_backtracking = |node: &Node| {
+            matches!(
+                node,
+                Node::BackReference(_)
+                    | Node::Atomic(_)
+                    | Node::LookAround { .. }
+                    | Node::Anchor(Anchor::PreviousMatch)
+            )
+        };
         Cost {
+            bytes: bytes as u64,
             states: unrolled(root, |_| 1),
-            ranges: unrolled(root, |class| class.ranges().len() as u64),
-            is_bounded: root.lengths().1 < usize::MAX,
+            ranges: ranges(root),
+            copied_ranges: unrolled(root, |class| class.ranges().len() as u64),
+            is_regular: !root.any(&needs_backtracking),
         }
     }
 
-    /// Steps of building the automaton, beyond those for the bytes of the pattern.
+    /// Steps of building the automaton.
     pub(super) fn build(self) -> u64 {
-        self.ranges.saturating_mul(COPIED_STEPS_A_RANGE).min(COPIED_STEPS_MAX)
+        let copies = self.copied_ranges.saturating_mul(COPIED_STEPS_A_RANGE).min(COPIED_STEPS_MAX);
+        BUILD_STEPS + self.bytes * COMPILED_STEPS_A_BYTE + copies
     }
 
-    /// Steps of one pass over so many bytes.
-    pub(super) fn pass(self, bytes: usize) -> u64 {
-        let weight = (self.states / FREE_STATES).max(1);
-        (bytes as u64).saturating_mul(weight) / SCANNED_BYTES_A_STEP
+    /// Steps in which an automaton finds the groups of a match of so many bytes.
+    pub(super) fn groups(self, bytes: usize) -> u64 {
+        ((bytes as u64).saturating_mul(self.states) / STATE_BYTES_A_STEP)
+            .saturating_add(self.copied_ranges)
     }
+}
 
-    /// Steps of a further search, with so many bytes left.
-    pub(super) fn again(self, bytes: usize) -> u64 {
-        if self.is_bounded { 1 } else { 1 + self.pass(bytes) / SEARCHED_AGAIN }
+fn ranges(node: &Node) -> u64 {
+    match node {
+        Node::Class(class) => class.ranges().len() as u64,
+        _ => node.children().iter().map(ranges).sum(),
     }
 }
 
@@ -72,19 +85,13 @@ mod tests {
     use crate::builtin::pattern::java;
 
     fn cost(pattern: &str) -> Cost {
-        Cost::of(&java::parse(pattern, "").unwrap().root)
-    }
-
-    #[test]
-    fn only_unbounded_patterns_may_read_the_rest_again() {
-        assert_eq!((cost("[,;] ?").pass(64_000), cost("[,;] ?").again(64_000)), (1_000, 1));
-        assert_eq!(cost(".*[^A-Z]|[A-Z]").again(64_000), 63);
+        Cost::of(&java::parse(pattern, "").unwrap().root, pattern.len())
     }
 
     #[test]
     fn nested_counts_multiply_and_adjacent_ones_add() {
-        assert_eq!(cost(r"[a-z]{1,64}@[a-z]{1,255}\.[a-z]{2,63}").pass(64), 385 / 16);
-        assert_eq!(cost("(?:a{50}){30}").pass(64), (1 + 52 * 30) / 16);
-        assert!(cost(&format!("{}a{}", "(".repeat(9), "){9999}".repeat(9))).pass(usize::MAX) > 0);
+        assert_eq!(cost(r"[a-z]{1,64}@[a-z]{1,255}\.[a-z]{2,63}").states, 385);
+        assert_eq!(cost("(?:a{50}){30}").states, 1 + 52 * 30);
+        assert!(cost(&format!("{}a{}", "(".repeat(9), "){9999}".repeat(9))).groups(usize::MAX) > 0);
     }
 }

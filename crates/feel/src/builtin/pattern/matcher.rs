@@ -1,48 +1,31 @@
-//! A compiled pattern of either dialect: chooses between the automaton and backtracking, and charges the budget.
+//! A compiled pattern of either dialect, and the charge for compiling one during an evaluation.
 
 use std::sync::Arc;
 
-use regex_automata::Input;
-
 use super::automaton::Automaton;
-use super::backtracking::{Groups, Search, TooExpensive};
 use super::cost::{COMPILED_STEPS_A_BYTE, Cost};
 use super::program::Program;
 use super::syntax::{Pattern, PatternError};
 use super::{java, xpath};
-use crate::builtin::{Call, SCANNED_BYTES_A_STEP, null};
+use crate::builtin::{Call, null};
 use crate::evaluate::Failure;
-use crate::limits::REGEX_BYTES_MAX;
+use crate::limits::{REGEX_BYTES_MAX, REGEX_KEPT_RANGES_PER_BYTE_MAX, REGEX_RECENT_MAX};
 use crate::{Dialect, EvaluationError};
 
-/// Groups of a match that are copied in about the time of a step.
-const GROUPS_A_STEP: u64 = 8;
-
+/// A pattern, compiled for backtracking. It is immutable.
 #[derive(Debug)]
 pub(crate) struct Matcher {
     pattern: Box<str>,
     flags: Box<str>,
-    automaton: Option<Automaton>,
-    program: Program,
-    cost: Cost,
+    dialect: Dialect,
+    pub(super) program: Program,
+    pub(super) cost: Cost,
     names: Vec<(String, usize)>,
 }
 
-/// A match: its bounds, and those of its groups.
-pub(super) struct Match<'t> {
-    text: &'t str,
-    pub(super) start: usize,
-    pub(super) end: usize,
-    groups: Groups,
-}
-
-impl<'t> Match<'t> {
-    /// The text of a group; empty if it has none. Group 0 is the whole match.
-    pub(super) fn group(&self, number: usize) -> &'t str {
-        let bounds = self.groups.get(number).copied().flatten();
-        bounds.and_then(|(start, end)| self.text.get(start..end)).unwrap_or("")
-    }
-}
+/// The last patterns that one evaluation has compiled. Every evaluation starts without any.
+#[derive(Default)]
+pub(crate) struct RecentPatterns(Vec<Arc<Matcher>>);
 
 pub(super) fn parse(pattern: &str, flags: &str, dialect: Dialect) -> Result<Pattern, PatternError> {
     if pattern.len() > REGEX_BYTES_MAX {
@@ -59,38 +42,54 @@ fn stop(pattern: &str, reason: &str) -> Failure {
 }
 
 impl Matcher {
-    /// The compiled pattern. A call keeps the first one that it has compiled.
+    pub(super) fn compile(
+        pattern: &str,
+        flags: &str,
+        dialect: Dialect,
+    ) -> Result<Matcher, PatternError> {
+        let parsed = parse(pattern, flags, dialect)?;
+        Ok(Matcher {
+            pattern: pattern.into(),
+            flags: flags.into(),
+            dialect,
+            program: Program::of(&parsed),
+            cost: Cost::of(&parsed.root, pattern.len()),
+            names: parsed.names,
+        })
+    }
+
+    /// The pattern of a call: the constant one, or one that this evaluation compiles and pays for.
     pub(super) fn of(
         call: &mut Call<'_, '_>,
         pattern: &str,
         flags: &str,
         dialect: Dialect,
     ) -> Result<Arc<Matcher>, Failure> {
-        if let Some(kept) =
-            call.regex.get().filter(|it| *it.pattern == *pattern && *it.flags == *flags)
+        let is_same = |it: &&Arc<Matcher>| {
+            *it.pattern == *pattern && *it.flags == *flags && it.dialect == dialect
+        };
+        if let Some(known) = call.pattern.or_else(|| call.evaluator.patterns.0.iter().find(is_same))
         {
-            return Ok(Arc::clone(kept));
+            return Ok(Arc::clone(known));
         }
         call.evaluator.steps(pattern.len().min(REGEX_BYTES_MAX) as u64 * COMPILED_STEPS_A_BYTE)?;
-        let parsed = match parse(pattern, flags, dialect) {
-            Ok(parsed) => parsed,
+        let matcher = match Matcher::compile(pattern, flags, dialect) {
+            Ok(matcher) => Arc::new(matcher),
             Err(PatternError::Invalid(reason)) => {
                 return null(format!("Invalid pattern '{pattern}': {reason}"));
             }
             Err(PatternError::Unsupported(reason)) => return Err(stop(pattern, &reason)),
         };
-        let cost = Cost::of(&parsed.root);
-        call.evaluator.steps(cost.build())?;
-        let matcher = Arc::new(Matcher {
-            pattern: pattern.into(),
-            flags: flags.into(),
-            automaton: Automaton::of(&parsed.root),
-            program: Program::of(&parsed),
-            cost,
-            names: parsed.names,
-        });
-        call.regex.get_or_init(|| Arc::clone(&matcher));
+        call.evaluator.steps(matcher.cost.ranges)?;
+        let recent = &mut call.evaluator.patterns.0;
+        recent.truncate(REGEX_RECENT_MAX - 1);
+        recent.insert(0, Arc::clone(&matcher));
         Ok(matcher)
+    }
+
+    /// Whether its memory is in proportion to its text, so that a model can keep any number of them.
+    pub(super) fn is_compact(&self) -> bool {
+        self.cost.ranges <= self.pattern.len().max(1) as u64 * REGEX_KEPT_RANGES_PER_BYTE_MAX
     }
 
     /// The number of capturing groups.
@@ -102,72 +101,12 @@ impl Matcher {
         self.names.iter().find(|(known, _)| known == name).map(|(_, number)| *number)
     }
 
-    pub(super) fn is_match(&self, call: &mut Call<'_, '_>, text: &str) -> Result<bool, Failure> {
-        let automaton = self.automaton_for(text);
-        call.evaluator.steps(self.scan_steps(automaton, text))?;
-        match automaton {
-            Some(automaton) => Ok(automaton.regex.is_match(text)),
-            None => Ok(self.backtrack(call, text, 0, 0)?.is_some()),
-        }
+    /// Builds its automaton, if it can have one.
+    pub(super) fn automaton(&self) -> Option<Automaton> {
+        Automaton::of(&parse(&self.pattern, &self.flags, self.dialect).ok()?.root)
     }
 
-    /// Visits all matches. After an empty one the search continues a character later.
-    pub(super) fn each_match<'t>(
-        &self,
-        call: &mut Call<'_, '_>,
-        text: &'t str,
-        mut visit: impl FnMut(&mut Call<'_, '_>, &Match<'t>) -> Result<(), Failure>,
-    ) -> Result<(), Failure> {
-        let automaton = self.automaton_for(text).filter(|it| it.has_exact_positions);
-        call.evaluator.steps(self.scan_steps(automaton, text))?;
-        let (mut from, mut previous) = (0, 0);
-        while from <= text.len() {
-            let groups = match automaton {
-                Some(automaton) => {
-                    call.evaluator.steps(self.cost.again(text.len() - from))?;
-                    search(automaton, text, from)
-                }
-                None => self.backtrack(call, text, from, previous)?,
-            };
-            let Some(groups) = groups else { break };
-            let Some((start, end)) = groups.first().copied().flatten() else { break };
-            call.evaluator.steps(groups.len() as u64 / GROUPS_A_STEP)?;
-            visit(call, &Match { text, start, end, groups })?;
-            previous = end;
-            from = match end > start {
-                true => end,
-                false => text.ceil_char_boundary(end + 1).max(end + 1),
-            };
-        }
-        Ok(())
+    pub(super) fn too_expensive(&self) -> Failure {
+        stop(&self.pattern, "it takes too many steps on this text")
     }
-
-    fn automaton_for(&self, text: &str) -> Option<&Automaton> {
-        self.automaton.as_ref().filter(|it| it.is_exact_for(text))
-    }
-
-    /// The steps of an automaton's pass, or else of the check that has ruled it out.
-    fn scan_steps(&self, automaton: Option<&Automaton>, text: &str) -> u64 {
-        automaton.map_or(text.len() as u64 / SCANNED_BYTES_A_STEP, |_| self.cost.pass(text.len()))
-    }
-
-    fn backtrack(
-        &self,
-        call: &mut Call<'_, '_>,
-        text: &str,
-        from: usize,
-        previous_match: usize,
-    ) -> Result<Option<Groups>, Failure> {
-        let mut search = Search::new(&self.program, text, previous_match);
-        let found = search.find(from);
-        call.evaluator.steps(search.steps())?;
-        found.map_err(|TooExpensive| stop(&self.pattern, "it takes too many steps on this text"))
-    }
-}
-
-fn search(automaton: &Automaton, text: &str, from: usize) -> Option<Groups> {
-    let mut captures = automaton.regex.create_captures();
-    automaton.regex.search_captures(&Input::new(text).range(from..), &mut captures);
-    let groups = captures.iter().map(|span| span.map(|it| (it.start, it.end)));
-    captures.is_match().then(|| groups.collect())
 }

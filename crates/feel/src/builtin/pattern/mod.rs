@@ -1,7 +1,8 @@
 //! Regular expressions: `matches`, `replace`, `split`, `extract`.
 //!
 //! Camunda's dialect has Java's patterns (`java`), and DMN's has those of XPath (`xpath`). Both parse to one `syntax`
-//! tree. The `matcher` runs it on an `automaton` in linear time where that is exact, and by `backtracking` otherwise.
+//! tree, which `matcher` compiles. A `searcher` runs it by `backtracking`, which counts its work, and falls back to an
+//! `automaton` where that is cheaper. Nothing that one evaluation builds is kept for the next.
 
 mod anchor;
 mod automaton;
@@ -12,18 +13,20 @@ mod java;
 mod matcher;
 mod program;
 mod replacement;
+mod searcher;
 mod syntax;
 mod xpath;
 
 use std::sync::Arc;
 
-pub(crate) use matcher::Matcher;
+pub(crate) use matcher::{Matcher, RecentPatterns};
 use replacement::Part;
+use searcher::Searcher;
 use syntax::PatternError;
 
 use super::{Call, Outcome, Overload, null};
 use crate::evaluate::Failure;
-use crate::node::BuiltinCall;
+use crate::node::{BuiltinCall, Node};
 use crate::{Dialect, Value};
 
 pub(super) static FUNCTIONS: &[Overload] = &[
@@ -39,23 +42,42 @@ pub(super) static FUNCTIONS: &[Overload] = &[
 /// Bytes of a replacement that are expanded in about the time of a step.
 const EXPANDED_BYTES_A_STEP: u64 = 8;
 
-/// Why the constant pattern of a call cannot run, if that is so.
-pub(crate) fn check(call: &BuiltinCall, dialect: Dialect) -> Option<String> {
-    let overload = call.overload;
+/// The pattern, flags and dialect of a call, if it has a pattern and they are constants.
+fn constant<'n>(
+    overload: &Overload,
+    arguments: &'n [Node],
+    dialect: Dialect,
+) -> Option<(&'n str, &'n str, Dialect)> {
     FUNCTIONS.iter().find(|it| it.name == overload.name)?;
-    let constant = |index: usize| call.arguments.get(index)?.literal();
+    let literal = |index: usize| arguments.get(index)?.literal();
     let flags = match overload.parameters.iter().position(|name| *name == "flags") {
-        Some(index) => constant(index)?.as_str().unwrap_or(""),
+        Some(index) => literal(index)?.as_str().unwrap_or(""),
         None => "",
     };
-    let pattern = constant(1)?;
-    let name = overload.name;
-    let dialect = if name == "extract" { Dialect::Camunda } else { dialect };
-    let effect = match matcher::parse(pattern.as_str()?, flags, dialect).err()? {
+    let dialect = if overload.name == "extract" { Dialect::Camunda } else { dialect };
+    Some((literal(1)?.as_str()?, flags, dialect))
+}
+
+/// Compiles the constant pattern of a call. One that is invalid, or too large to keep, is left to the evaluation.
+pub(crate) fn compile(
+    overload: &Overload,
+    arguments: &[Node],
+    dialect: Dialect,
+) -> Option<Arc<Matcher>> {
+    let (pattern, flags, dialect) = constant(overload, arguments, dialect)?;
+    Matcher::compile(pattern, flags, dialect).ok().filter(Matcher::is_compact).map(Arc::new)
+}
+
+/// Why the constant pattern of a call cannot run, if that is so.
+pub(crate) fn check(call: &BuiltinCall, dialect: Dialect) -> Option<String> {
+    let (pattern, flags, dialect) =
+        constant(call.overload, &call.arguments, dialect).filter(|_| call.pattern.is_none())?;
+    let name = call.overload.name;
+    let effect = match matcher::parse(pattern, flags, dialect).err()? {
         PatternError::Invalid(reason) => format!("is invalid, so `{name}` returns null: {reason}"),
         PatternError::Unsupported(reason) => format!("cannot run, so `{name}` fails: {reason}"),
     };
-    Some(format!("the pattern {} {effect}", crate::evaluate::shown(pattern)))
+    Some(format!("the pattern {} {effect}", crate::evaluate::shown(&pattern.into())))
 }
 
 /// The compiled pattern of a call, with the flags at this argument.
@@ -68,7 +90,7 @@ fn compiled(call: &mut Call<'_, '_>, flags: usize) -> Result<Arc<Matcher>, Failu
 /// XPath does not replace or split with a pattern that matches the empty string.
 fn compiled_for_all(call: &mut Call<'_, '_>, flags: usize) -> Result<Arc<Matcher>, Failure> {
     let matcher = compiled(call, flags)?;
-    if call.dialect().is_dmn() && matcher.is_match(call, "")? {
+    if call.dialect().is_dmn() && Searcher::new(&matcher, "").is_match(call)? {
         return null(format!("The pattern '{}' matches the empty string", call.text(1)?));
     }
     Ok(matcher)
@@ -76,7 +98,8 @@ fn compiled_for_all(call: &mut Call<'_, '_>, flags: usize) -> Result<Arc<Matcher
 
 fn matches(call: &mut Call<'_, '_>) -> Outcome {
     let text = call.text(0)?;
-    Ok(Value::Boolean(compiled(call, 2)?.is_match(call, text)?))
+    let matcher = compiled(call, 2)?;
+    Ok(Value::Boolean(Searcher::new(&matcher, text).is_match(call)?))
 }
 
 fn replace(call: &mut Call<'_, '_>) -> Outcome {
@@ -84,11 +107,13 @@ fn replace(call: &mut Call<'_, '_>) -> Outcome {
     let matcher = compiled_for_all(call, 3)?;
     let parts = replacement::parse(replacement, &matcher, call.dialect());
     // Java reads the replacement only if there is a match.
-    if parts.is_none() && (call.dialect().is_dmn() || matcher.is_match(call, text)?) {
+    if parts.is_none()
+        && (call.dialect().is_dmn() || Searcher::new(&matcher, text).is_match(call)?)
+    {
         return null(format!("Invalid replacement '{replacement}'"));
     }
     let (mut result, mut end) = (String::new(), 0);
-    matcher.each_match(call, text, |call, found| {
+    Searcher::new(&matcher, text).each_match(call, |call, found| {
         // References to empty groups take time without growing the result.
         call.evaluator.steps(replacement.len() as u64 / EXPANDED_BYTES_A_STEP)?;
         let expanded = parts.iter().flatten().map(|part| match part {
@@ -110,7 +135,8 @@ fn replace(call: &mut Call<'_, '_>) -> Outcome {
 fn split(call: &mut Call<'_, '_>) -> Outcome {
     let text = call.text(0)?;
     let (mut parts, mut start) = (Vec::new(), 0);
-    compiled_for_all(call, 2)?.each_match(call, text, |call, found| {
+    let matcher = compiled_for_all(call, 2)?;
+    Searcher::new(&matcher, text).each_match(call, |call, found| {
         // An empty match at the very start splits nothing off.
         if found.end > 0 {
             parts.push(Value::from(text.get(start..found.start).unwrap_or("")));
@@ -126,13 +152,10 @@ fn split(call: &mut Call<'_, '_>) -> Outcome {
 fn extract(call: &mut Call<'_, '_>) -> Outcome {
     let (text, mut parts) = (call.text(0)?, Vec::new());
     // The function is Camunda's, so it has Java's patterns in both dialects.
-    Matcher::of(call, call.text(1)?, "", Dialect::Camunda)?.each_match(
-        call,
-        text,
-        |call, found| {
-            parts.push(Value::from(found.group(0)));
-            Ok(call.evaluator.bytes(found.group(0).len() as u64 + 64)?)
-        },
-    )?;
+    let matcher = Matcher::of(call, call.text(1)?, "", Dialect::Camunda)?;
+    Searcher::new(&matcher, text).each_match(call, |call, found| {
+        parts.push(Value::from(found.group(0)));
+        Ok(call.evaluator.bytes(found.group(0).len() as u64 + 64)?)
+    })?;
     call.list_value(parts)
 }
