@@ -109,6 +109,7 @@ pub fn run(scenario: &Scenario) -> Report {
         }
         Err(panic) => report.violations.push(Violation { checker: "the run itself", what: panic }),
     }
+    report.violations.extend(truth::caches::check(scenario.seed));
     report
 }
 

@@ -1,6 +1,7 @@
 //! Invariants of the log's readers: views and exports are checked against the committed records,
-//! once the cluster has healed. `reads` checks searches during the faults.
+//! once the cluster has healed. `reads` checks searches during the faults. `caches` needs no cluster.
 
+pub(crate) mod caches;
 pub(crate) mod erasure;
 pub(crate) mod exports;
 pub(crate) mod guards;
@@ -23,6 +24,9 @@ use list::List;
 
 /// The invariant of `views`.
 pub(crate) const VIEWS: &str = "views are complete";
+
+/// The invariant of `caches`.
+pub(crate) const CACHES: &str = "caches change no record";
 
 /// The invariant of `exports`.
 pub(crate) const EXPORTS: &str = "exports are complete";
