@@ -20,7 +20,7 @@ pub(crate) const RELEASED_STEP_BYTES: u64 = 128;
 /// Steps of calling a function, besides those of its arguments.
 pub(crate) const CALL_STEPS: u64 = 2;
 
-/// Steps of calling a function that parses a time zone, or that approximates a number.
+/// Steps of calling a function that parses a time zone, approximates a number or formats a UUID.
 pub(crate) const SLOW_CALL_STEPS: u64 = 12;
 
 /// Steps of a division, which takes as long as so many additions.
@@ -31,6 +31,12 @@ pub(crate) const POWER_STEPS: u64 = 24;
 
 /// Steps of finding the place of one value among many, in an ordered set or by sorting.
 pub(crate) const ORDERING_STEPS: u64 = 8;
+
+/// Comparisons of simple values in a list that take about the time of a step.
+pub(crate) const COMPARISONS_PER_STEP: u64 = 4;
+
+/// Bytes of a text that compares as quickly as a number.
+pub(crate) const SHORT_TEXT_BYTES_MAX: u64 = 128;
 
 /// Steps of formatting a warning.
 pub(crate) const WARNING_STEPS: u64 = 50;

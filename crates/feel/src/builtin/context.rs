@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Call, Outcome, Overload, null};
 use crate::evaluate::Failure;
-use crate::limits::VALUE_DEPTH_MAX;
+use crate::limits::{ORDERING_STEPS, VALUE_DEPTH_MAX};
 use crate::{Context, Value};
 
 pub(super) static FUNCTIONS: &[Overload] = &[
@@ -101,6 +101,7 @@ fn merge(call: &mut Call<'_, '_>) -> Outcome {
     for context in &contexts {
         let Value::Context(context) = context else { return Ok(Value::Null) };
         call.evaluator.bytes(48 * context.len() as u64)?;
+        call.evaluator.steps(ORDERING_STEPS * context.len() as u64)?;
         entries.extend_from_slice(context.entries());
     }
     call.context_value(Context::from(entries))

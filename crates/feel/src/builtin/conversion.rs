@@ -2,6 +2,7 @@
 
 use super::{Call, Outcome, Overload, null};
 use crate::evaluate::{Failure, shown};
+use crate::limits::ORDERING_STEPS;
 use crate::temporal::{Time, Zone};
 use crate::value::write_json;
 use crate::{Context, Dialect, Value};
@@ -74,6 +75,7 @@ fn plain(value: &Value) -> String {
 fn context(call: &mut Call<'_, '_>) -> Outcome {
     let mut entries = Vec::new();
     for element in &call.list(0)? {
+        call.evaluator.steps(ORDERING_STEPS)?;
         let Value::Context(entry) = element else { return Ok(Value::Null) };
         match (entry.get("key"), entry.get("value")) {
             (Some(Value::String(key)), Some(value)) => entries.push((key, value)),

@@ -6,7 +6,7 @@ use smallvec::SmallVec;
 
 use super::{Call, Outcome, Overload, null};
 use crate::evaluate::Failure;
-use crate::limits::ORDERING_STEPS;
+use crate::limits::{COMPARISONS_PER_STEP, ORDERING_STEPS};
 use crate::value::{IndexKey, same};
 use crate::{Dialect, List, Value};
 
@@ -41,7 +41,7 @@ pub(super) static FUNCTIONS: &[Overload] = &[
 /// Whether one of the values equals; counted against the budget.
 fn holds(call: &mut Call<'_, '_>, values: &[Value], value: &Value) -> Result<bool, Failure> {
     let depth = value.extent().bytes / 24;
-    call.evaluator.steps(values.len() as u64 / 4 + depth)?;
+    call.evaluator.steps(values.len() as u64 / COMPARISONS_PER_STEP + depth)?;
     let mut cost = 0;
     for candidate in values {
         if depth > 0 {
@@ -306,6 +306,7 @@ fn flatten_into(list: &List, values: &mut Vec<Value>) {
 
 fn string_join(call: &mut Call<'_, '_>) -> Outcome {
     let list = call.list(0)?;
+    call.evaluator.steps(list.len() as u64)?;
     let optional = |index| match call.argument(index) {
         Value::Null => Ok(""),
         _ => call.text(index),

@@ -19,7 +19,7 @@ pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("ends with", &["string", "match"], ends_with),
     Overload::new("trim", &["string"], trim),
     Overload::new("is blank", &["string"], is_blank),
-    Overload::impure("uuid", &[], uuid),
+    Overload::impure("uuid", &[], uuid).slow(),
     Overload::new("to base64", &["value"], to_base64),
     Overload::new("from base64", &["value"], from_base64),
 ];

@@ -518,5 +518,5 @@ pub(crate) fn shown(value: &Value) -> Shortened<'_> {
 
 /// Whether the list has an element that equals the value.
 pub(crate) fn contains(list: &List, value: &Value, dialect: Dialect) -> bool {
-    list.iter().any(|element| same(&element, value, dialect))
+    list.as_slice().iter().any(|element| same(element, value, dialect))
 }

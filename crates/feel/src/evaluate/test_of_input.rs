@@ -2,6 +2,7 @@
 
 use super::compare::in_range;
 use super::{Evaluated, Evaluator, contains};
+use crate::limits::{COMPARISONS_PER_STEP, SHORT_TEXT_BYTES_MAX};
 use crate::node::{Comparison, In, Kind, Span, TestCompare, TestValue, Tests};
 use crate::value::{equal, same};
 use crate::{Dialect, List, Value, WarningKind};
@@ -55,7 +56,15 @@ impl Evaluator<'_> {
         }
         let input = self.eval(&test.input)?;
         self.walk(&input)?;
-        self.walk(&value)?;
+        match &value {
+            // Comparing a short, simple value looks into no element.
+            Value::List(list)
+                if input.extent().depth == 0 && input.extent().bytes <= SHORT_TEXT_BYTES_MAX =>
+            {
+                self.steps(list.len() as u64 / COMPARISONS_PER_STEP)?;
+            }
+            _ => self.walk(&value)?,
+        }
         match &value {
             Value::Range(range) => {
                 if let Value::Range(_) = input {
@@ -104,8 +113,8 @@ impl Evaluator<'_> {
 
 /// Whether the value lies in one of the ranges of the list.
 fn is_in_element(list: &List, value: &Value, dialect: Dialect) -> bool {
-    list.iter().any(|element| match element {
-        Value::Range(range) => in_range(value, &range, dialect) == Some(true),
+    list.as_slice().iter().any(|element| match element {
+        Value::Range(range) => in_range(value, range, dialect) == Some(true),
         _ => false,
     })
 }

@@ -162,7 +162,9 @@ impl Context {
     pub(super) fn extent(&self) -> Extent {
         match &*self.0 {
             Inner::Entries { extent, .. } => *extent,
-            Inner::Packed { bytes, depth, .. } => Extent::of_packed(bytes.len(), *depth),
+            Inner::Packed { bytes, count, depth, .. } => {
+                Extent::of_packed(bytes.len(), *count, *depth)
+            }
         }
     }
 }

@@ -29,8 +29,12 @@ impl Extent {
         Extent { depth: 0, bytes: text.len() as u64 }
     }
 
-    pub(super) fn of_packed(bytes: usize, depth: u16) -> Extent {
-        Extent { depth, bytes: bytes as u64 }
+    /// Only the container's own elements are counted besides the bytes: the others would take a scan.
+    pub(super) fn of_packed(bytes: usize, count: usize, depth: u16) -> Extent {
+        Extent {
+            depth,
+            bytes: (count as u64).saturating_mul(ELEMENT_BYTES).saturating_add(bytes as u64),
+        }
     }
 
     /// Counts one more element of the container.

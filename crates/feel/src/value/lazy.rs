@@ -35,7 +35,12 @@ pub(super) fn is_small(bytes: usize) -> bool {
 /// Whether a scan may return this part. A large one would be a new copy, with scans of its own.
 #[inline]
 pub(super) fn may_copy(part: &Value) -> bool {
-    part.extent().bytes <= PACKED_SMALL_BYTES_MAX as u64
+    is_small(match part {
+        Value::String(text) => text.len(),
+        Value::List(list) => list.packed_bytes().map_or(0, |bytes| bytes.len()),
+        Value::Context(context) => context.packed_bytes().map_or(0, |(bytes, _)| bytes.len()),
+        _ => 0,
+    })
 }
 
 /// The steps of one access to a container, decoded or not.

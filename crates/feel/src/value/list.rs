@@ -113,7 +113,9 @@ impl List {
     pub(super) fn extent(&self) -> Extent {
         match &*self.0 {
             Inner::Values { extent, .. } => *extent,
-            Inner::Packed { bytes, depth, .. } => Extent::of_packed(bytes.len(), *depth),
+            Inner::Packed { bytes, count, depth, .. } => {
+                Extent::of_packed(bytes.len(), *count, *depth)
+            }
         }
     }
 

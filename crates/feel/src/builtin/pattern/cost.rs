@@ -6,7 +6,7 @@ use super::syntax::{Anchor, Class, Node};
 const STATE_BYTES_A_STEP: u64 = 4;
 
 /// Steps that parsing counts for each byte of a pattern.
-pub(super) const COMPILED_STEPS_A_BYTE: u64 = 16;
+pub(super) const COMPILED_STEPS_A_BYTE: u64 = 40;
 
 /// Steps of building the smallest automaton.
 const BUILD_STEPS: u64 = 2_000;
