@@ -195,7 +195,7 @@ mod tests {
 
     #[test]
     fn every_rule_matches_its_row_and_skep_gives_the_documented_outcome() {
-        let skep = Skep::new().unwrap();
+        let skep = Skep::new(crate::VARIABLES).unwrap();
         for rule in KnownDifferences::load().unwrap().rules() {
             let (reference, documented) = &rule.documented;
             let row = comparison(&rule.example.to_string(), reference, documented);

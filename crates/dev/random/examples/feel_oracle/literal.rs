@@ -130,7 +130,7 @@ mod tests {
 
     #[test]
     fn outcomes_keep_types_apart() {
-        let skep = Skep::new().unwrap();
+        let skep = Skep::new(crate::VARIABLES).unwrap();
         for (expression, expected) in [
             (r#""2020-01-01""#, r#""2020-01-01""#),
             (r#"@"2020-01-01""#, r#"date("2020-01-01")"#),

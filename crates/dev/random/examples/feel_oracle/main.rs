@@ -6,9 +6,10 @@
 //! ```text
 //! feel_oracle generate SEED CASES TABLES
 //! feel_oracle replay CASE
+//! feel_oracle workloads
 //! ```
 //!
-//! The grammar, the known differences and the driver are in `tests/compat/feel-scala`.
+//! The grammar, the workloads, the known differences and the driver are in `tests/compat/feel-scala`.
 
 mod case;
 mod grammar;
@@ -19,6 +20,7 @@ mod reference;
 mod report;
 mod skep;
 mod table;
+mod workload;
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -27,7 +29,7 @@ use case::Case;
 use grammar::Grammar;
 use known::KnownDifferences;
 use oracle::Oracle;
-use reference::Reference;
+use reference::{Jit, Reference};
 use report::Report;
 use skep_random::Chance;
 use table::Table;
@@ -64,13 +66,14 @@ fn run(arguments: &[&str]) -> Result<bool> {
             generate(seed.parse()?, cases.parse()?, tables.parse()?)
         }
         ["replay", case] => replay(case),
+        ["workloads"] => workload::measure(),
         _ => Err("run this program with `cargo xtask feel-oracle`".into()),
     }
 }
 
 fn generate(seed: u64, cases: usize, tables: usize) -> Result<bool> {
     let known = KnownDifferences::load()?;
-    let mut reference = Reference::start()?;
+    let mut reference = Reference::start(Jit::Quick)?;
     let functions = reference.functions()?;
     let grammar = Grammar::load(&functions)?;
     let mut oracle = Oracle::new(reference)?;
@@ -91,12 +94,18 @@ fn generate(seed: u64, cases: usize, tables: usize) -> Result<bool> {
     for index in 0..tables {
         report.record(oracle.check_table(Table::generate(index, &grammar, &mut chance))?);
     }
+    // Last, because they replace the variables.
+    for workload in workload::load()? {
+        if let Some(comparison) = workload.compare(&mut oracle)? {
+            report.record(comparison);
+        }
+    }
     Ok(report.finish(seed))
 }
 
 fn replay(case: &str) -> Result<bool> {
     let known = KnownDifferences::load()?;
-    let mut oracle = Oracle::new(Reference::start()?)?;
+    let mut oracle = Oracle::new(Reference::start(Jit::Quick)?)?;
     let comparison = oracle.replay(&Case::parse(case)?)?;
     println!("{comparison}");
     if comparison.agrees() {

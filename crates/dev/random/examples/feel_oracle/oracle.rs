@@ -1,11 +1,11 @@
 //! Runs a case on both engines, and reduces a difference to its smallest cause.
 
-use crate::Result;
 use crate::case::{Case, Comparison, FAILED, REJECTED};
 use crate::grammar::Term;
 use crate::reference::Reference;
 use crate::skep::Skep;
 use crate::table::Table;
+use crate::{Result, VARIABLES};
 
 pub(crate) struct Oracle {
     reference: Reference,
@@ -14,7 +14,13 @@ pub(crate) struct Oracle {
 
 impl Oracle {
     pub(crate) fn new(reference: Reference) -> Result<Oracle> {
-        Ok(Oracle { reference, skep: Skep::new()? })
+        Ok(Oracle { reference, skep: Skep::new(VARIABLES)? })
+    }
+
+    /// Replaces the variables of all further cases.
+    pub(crate) fn set_variables(&mut self, values: &serde_json::Value) -> Result<()> {
+        self.skep = Skep::new(&values.to_string())?;
+        self.reference.set_variables(values)
     }
 
     pub(crate) fn compare(&mut self, case: &Case) -> Result<Comparison> {

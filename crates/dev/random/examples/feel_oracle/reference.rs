@@ -15,9 +15,17 @@ use crate::{NOW_MS, Result, VARIABLES};
 /// Longest wait for a response. It includes the start of the JVM on a busy machine.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The first three save CPU time in a short run. The others fix what the host would decide.
-const JVM_OPTIONS: [&str; 7] = [
-    "-XX:TieredStopAtLevel=1",
+/// The highest tier of the JVM's compiler.
+#[derive(Clone, Copy)]
+pub(crate) enum Jit {
+    /// Saves CPU time in a short run.
+    Quick = 1,
+    /// As in production, for measurements.
+    Full = 4,
+}
+
+/// The first two save CPU time in a short run. The others fix what the host would decide.
+const JVM_OPTIONS: [&str; 6] = [
     "-Xshare:auto",
     "-XX:+UseSerialGC",
     "-Dfile.encoding=UTF-8",
@@ -36,10 +44,11 @@ pub(crate) struct Reference {
 }
 
 impl Reference {
-    pub(crate) fn start() -> Result<Reference> {
+    pub(crate) fn start(jit: Jit) -> Result<Reference> {
         let java = std::env::var_os("JAVA_HOME")
             .map_or_else(|| "java".into(), |home| Path::new(&home).join("bin/java"));
         let mut jvm = Command::new(java)
+            .arg(format!("-XX:TieredStopAtLevel={}", jit as u8))
             .args(JVM_OPTIONS)
             .args(["skep.compat.Driver", &NOW_MS.to_string(), VARIABLES])
             .stdin(Stdio::piped())
@@ -68,6 +77,16 @@ impl Reference {
         };
         let response = self.request(&request).map_err(|error| format!("{error}, for: {case}"))?;
         Ok(serde_json::from_str(&response)?)
+    }
+
+    /// Replaces the variables of all further cases.
+    pub(crate) fn set_variables(&mut self, values: &Value) -> Result<()> {
+        self.request(&json!({"type": "variables", "values": values})).map(drop)
+    }
+
+    /// The CPU time of the last evaluation.
+    pub(crate) fn cpu_time(&mut self) -> Result<Duration> {
+        Ok(Duration::from_nanos(self.request(&json!({"type": "cpuTime"}))?.parse()?))
     }
 
     fn request(&mut self, request: &Value) -> Result<String> {

@@ -6,17 +6,17 @@ use skep_feel::{Environment, Expression, Value};
 
 use crate::case::{Case, FAILED, REJECTED};
 use crate::table::Table;
-use crate::{NOW_MS, Result, VARIABLES, literal};
+use crate::{NOW_MS, Result, literal};
 
 pub(crate) struct Skep {
-    variables: BTreeMap<String, Value>,
-    environment: Environment,
+    pub(crate) variables: BTreeMap<String, Value>,
+    pub(crate) environment: Environment,
 }
 
 impl Skep {
     /// The variables are read from MessagePack, as in the engine.
-    pub(crate) fn new() -> Result<Skep> {
-        let json = Value::from_json(VARIABLES).ok_or("the variables are not JSON")?;
+    pub(crate) fn new(variables: &str) -> Result<Skep> {
+        let json = Value::from_json(variables).ok_or("the variables are not JSON")?;
         let mut variables = BTreeMap::new();
         for (name, value) in json.as_context().ok_or("the variables are no object")?.entries() {
             variables.insert(name.to_string(), Value::from_msgpack(&value.to_msgpack())?);

@@ -10,7 +10,7 @@ use crate::shell::{self, Outcome};
 use crate::workspace;
 
 /// The driver. Its build is also its lint check: `javac -Xlint:all -Werror`.
-pub(crate) const DRIVER: Suite = Suite { run: |_| oracle(), ..Suite::java("feel-scala") };
+pub(crate) const DRIVER: Suite = Suite { run: |_| oracle("dev"), ..Suite::java("feel-scala") };
 
 /// Arguments of `cargo xtask feel-oracle`.
 #[derive(clap::Args)]
@@ -28,6 +28,9 @@ pub(crate) struct Options {
     #[arg(long, value_name = "CASE", allow_hyphen_values = true)]
     #[arg(conflicts_with_all = ["seed", "cases", "tables"])]
     replay: Option<String>,
+    /// Measure the workloads that size the FEEL budget in both engines, in an optimised build
+    #[arg(long, conflicts_with_all = ["seed", "cases", "tables", "replay"])]
+    workloads: bool,
 }
 
 /// Runs the oracle with its output shown.
@@ -35,14 +38,15 @@ pub(crate) fn run(options: &Options) -> Outcome {
     toolchains::require("the FEEL oracle", DRIVER.tools)?;
     let target = workspace::target()?;
     let places = DRIVER.build(&workspace::root(), &target)?;
-    let mut command = (DRIVER.run)(&places);
+    let mut command = if options.workloads { oracle("quick") } else { (DRIVER.run)(&places) };
     // Before Java 19, `\b` has another meaning than in Camunda.
     let jdk = connector_runtime::jdk()
         .ok_or("the FEEL oracle needs JDK 25 or later, in JAVA_HOME or /usr/lib/jvm")?;
     command.env("JAVA_HOME", jdk).env("CLASSPATH", classpath(&places)?);
-    let Options { seed, cases, tables, replay } = options;
+    let Options { seed, cases, tables, replay, workloads } = options;
     match replay {
         Some(case) => command.args(["replay", case]),
+        None if *workloads => command.arg("workloads"),
         None => {
             command.args(["generate", &seed.to_string(), &cases.to_string(), &tables.to_string()])
         }
@@ -50,9 +54,10 @@ pub(crate) fn run(options: &Options) -> Outcome {
     shell::run(&mut command)
 }
 
-fn oracle() -> std::process::Command {
+fn oracle(profile: &str) -> std::process::Command {
     let mut command = shell::cargo(&workspace::root());
-    command.args(["run", "--quiet", "--package", "skep-random", "--example", "feel_oracle", "--"]);
+    command.args(["run", "--quiet", "--profile", profile]);
+    command.args(["--package", "skep-random", "--example", "feel_oracle", "--"]);
     command
 }
 

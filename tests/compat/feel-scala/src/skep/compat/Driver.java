@@ -8,6 +8,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -41,6 +42,7 @@ import scala.util.Either;
 public final class Driver {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final ValueMapper MAPPER = ValueMapper.defaultValueMapper();
+  private static final TypeReference<Map<String, Object>> VARIABLES = new TypeReference<>() {};
   private static final String REJECTED = "does not parse";
   private static final String FAILED = "fails";
 
@@ -58,9 +60,12 @@ public final class Driver {
   }
 
   private final FeelEngineClock clock;
-  private final Map<String, Object> variables;
   private final FeelEngineApi feel;
   private final DmnEngine dmn;
+  private Map<String, Object> variables;
+
+  /** The CPU time of the last evaluation of an expression or a decision, without parsing. */
+  private long evaluationNanos;
 
   private Driver(Instant now, Map<String, Object> variables) {
     this.clock = () -> now.atZone(ZoneId.of("UTC"));
@@ -78,7 +83,7 @@ public final class Driver {
     Driver driver =
         new Driver(
             Instant.ofEpochMilli(Long.parseLong(arguments[0])),
-            JSON.readValue(arguments[1], new TypeReference<Map<String, Object>>() {}));
+            JSON.readValue(arguments[1], VARIABLES));
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     for (String line = in.readLine(); line != null; line = in.readLine()) {
@@ -90,6 +95,13 @@ public final class Driver {
     String type = request.required("type").textValue();
     if (type.equals("functions")) {
       return functions();
+    }
+    if (type.equals("variables")) {
+      variables = JSON.convertValue(request.required("values"), VARIABLES);
+      return true;
+    }
+    if (type.equals("cpuTime")) {
+      return evaluationNanos;
     }
     String text = request.required("text").textValue();
     return switch (type) {
@@ -111,6 +123,13 @@ public final class Driver {
     }
   }
 
+  private <T> T timed(Supplier<T> evaluation) {
+    long start = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+    T result = evaluation.get();
+    evaluationNanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - start;
+    return result;
+  }
+
   /** The parameter names of each overload of each built-in function. */
   private Map<String, List<List<String>>> functions() {
     BuiltinFunctions builtins = new BuiltinFunctions(clock, MAPPER);
@@ -126,7 +145,7 @@ public final class Driver {
   private String expression(String text) {
     ParseResult parsed = feel.parseExpression(text);
     return parsed.isSuccess()
-        ? outcome(feel.evaluate(parsed.parsedExpression(), variables))
+        ? outcome(timed(() -> feel.evaluate(parsed.parsedExpression(), variables)))
         : REJECTED;
   }
 
@@ -153,7 +172,7 @@ public final class Driver {
       return REJECTED;
     }
     Either<DmnEngine.EvalFailure, DmnEngine.EvalResult> evaluated =
-        dmn.eval(parsed.toOption().get(), "decision", variables);
+        timed(() -> dmn.eval(parsed.toOption().get(), "decision", variables));
     if (evaluated.isLeft()) {
       return FAILED;
     }
