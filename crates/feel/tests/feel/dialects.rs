@@ -91,8 +91,8 @@ fn the_documentation_has_every_row_and_no_other() {
         text.lines().filter(is_row).map(str::to_owned).collect()
     };
     let wanted = documented();
-    // The tests of the example `feel_oracle` of `skep-random` check the last section.
-    let (dialects, _) = DOCUMENT.split_once("\n## Differences from feel-scala\n").unwrap();
+    // The later sections have tests of their own.
+    let (dialects, _) = DOCUMENT.split_once("\n## Warnings\n").unwrap();
     assert_eq!(
         tables(dialects),
         tables(&wanted),
