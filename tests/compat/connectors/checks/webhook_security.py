@@ -64,19 +64,17 @@ def check_hmac_of_the_url_and_json(world):
         skep.deliver(f"{path}?unsigned=1", code, data=body, headers=headers)
 
 
-def check_a_challenge_needs_credentials_but_no_signature(world):
+def check_a_challenge_needs_the_signature_and_the_credentials(world):
     skep = world.skep
     expression = "=if request.params.nonce != null then {body: request.params.nonce} else null"
     inbound = HMAC | {"verificationExpression": expression}
     path, definition = skep.listen(inbound)
-    equal(skep.deliver(f"{path}?nonce=n1", method="GET").text, "n1")
-    for body in [BODY, "{"]:
-        skep.deliver(path, 401, data=body, headers={"Content-Type": "application/json"})
+    skep.deliver(f"{path}?nonce=n1", 401, method="GET")
+    equal(skep.deliver(f"{path}?nonce=n1", data=BODY, headers=signed(BODY)).text, "n1")
     equal(skep.instances(definition), [])
-    skep.trigger(path, data=BODY, headers=signed(BODY))
     path, _ = skep.listen(inbound | prefixed("auth", type="BASIC", username="a", password=SECRET))
-    skep.deliver(f"{path}?nonce=n1", 401)
-    skep.deliver(f"{path}?nonce=n1", auth=("a", TOKEN))
+    skep.deliver(f"{path}?nonce=n1", 401, data=BODY, headers=signed(BODY))
+    skep.deliver(f"{path}?nonce=n1", data=BODY, headers=signed(BODY), auth=("a", TOKEN))
 
 
 def check_hmac_timestamp(world):

@@ -1,7 +1,6 @@
 //! `io.camunda:webhook:1`: an HTTP request as an event.
 //!
-//! The order is method, signature, credentials, verification expression, activation condition, command, response. A
-//! challenge needs no signature, because many senders make theirs before they sign anything.
+//! The order is method, signature, credentials, verification expression, activation condition, command, response.
 
 mod authentication;
 mod event;
@@ -107,7 +106,7 @@ fn response(description: &Value) -> Result<Response, String> {
         .into_response())
 }
 
-/// A listener's decision on a request.
+/// A listener's decision on an authenticated request.
 enum Verdict {
     Verification(Response),
     Unmatched,
@@ -119,7 +118,7 @@ struct Attempt<'a> {
     shared: &'a Shared,
     key_sets: &'a KeySets,
     delivery: &'a Delivery,
-    /// Parsed for the first listener that needs it.
+    /// Parsed for the first listener whose signature check passes.
     event: Option<Event>,
     mask: Mask,
 }
@@ -202,22 +201,10 @@ impl Attempt<'_> {
                 "The webhook takes another method",
             ));
         }
-        let url = || self.delivery.url(shared.settings.public_url.as_deref());
-        let unsigned = webhook.hmac.as_ref().and_then(|it| it.verify(self.delivery, &url()).err());
-        let verdict = match unsigned {
-            None => self.judge(&webhook).await?,
-            Some(rejection) if webhook.verification.is_none() => return Err(rejection),
-            Some(rejection) => match self.judge(&webhook).await {
-                Ok(verdict @ Verdict::Verification(_)) => verdict,
-                _ => return Err(rejection),
-            },
-        };
-        Ok((webhook, verdict))
-    }
-
-    async fn judge(&mut self, webhook: &Webhook) -> Result<Verdict, Rejection> {
-        let headers = &self.delivery.head.headers;
-        webhook.authentication.check_header(self.key_sets, headers, &mut self.mask).await?;
+        if let Some(hmac) = &webhook.hmac {
+            hmac.verify(self.delivery, &self.delivery.url(shared.settings.public_url.as_deref()))?;
+        }
+        webhook.authentication.check_header(self.key_sets, &head.headers, &mut self.mask).await?;
         let event = match self.event.take() {
             Some(event) => event,
             None => Event::read(self.delivery).await?,
@@ -237,7 +224,7 @@ impl Attempt<'_> {
                 None => Verdict::Unmatched,
             })
         };
-        verdict().map_err(Rejection::unprocessable)
+        verdict().map(|verdict| (webhook, verdict)).map_err(Rejection::unprocessable)
     }
 
     async fn correlate(
