@@ -172,8 +172,10 @@ impl Feel {
     fn value(&self, scope: &Scope) -> Result<FeelValue, String> {
         let failed = |error: &dyn std::fmt::Display| format!("{} failed: {error}", self.name);
         let environment = scope.environment.clone().unwrap_or_else(environment);
+        // It can take a second, which would delay the heartbeats of a network thread.
         let result =
-            self.expression.evaluate(&scope.variables, &environment).map_err(|it| failed(&it))?;
+            skep_env::blocking(|| self.expression.evaluate(&scope.variables, &environment))
+                .map_err(|it| failed(&it))?;
         // A misspelled `bpmnError` would be null, which means that all is well.
         if let Some(warning) =
             result.warnings.iter().find(|it| it.kind == WarningKind::NoFunctionFound)
