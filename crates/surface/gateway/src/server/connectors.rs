@@ -15,7 +15,7 @@ use crate::service::access::Principal;
 use crate::transport::http::{Problem, problem};
 use crate::transport::rest;
 
-const PERMISSIONS: [Permission; 8] = [
+const PERMISSIONS: [Permission; 9] = [
     permission!(ProcessDefinition: ReadProcessDefinition),
     permission!(ProcessDefinition: CreateProcessInstance),
     permission!(ProcessDefinition: ReadProcessInstance),
@@ -24,6 +24,7 @@ const PERMISSIONS: [Permission; 8] = [
     permission!(Document: Create),
     permission!(Document: Read),
     permission!(Document: Delete),
+    permission!(Expression: Evaluate),
 ];
 
 /// The REST API as the client `skep-connectors`, with the permissions that connectors need. No port serves this router.
