@@ -124,6 +124,12 @@ impl Expression {
         crate::lint::of(&self.0.program, is_function)
     }
 
+    /// Removes the warnings of its evaluation that it expects: those of a missing name or entry where it tests for
+    /// absence, as in `is defined(x)` or `order.note = null`.
+    pub fn remove_expected(&self, warnings: &mut Vec<Warning>) {
+        crate::absence::remove_expected(&self.0.program, warnings);
+    }
+
     /// Its boolean structure, as a condition.
     pub fn formula(&self) -> Formula {
         crate::formula::of(&self.0.program, &self.0.program.root)

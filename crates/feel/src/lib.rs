@@ -29,6 +29,7 @@
 #![deny(clippy::indexing_slicing)]
 #![cfg_attr(test, allow(clippy::indexing_slicing))]
 
+mod absence;
 mod base64;
 mod builtin;
 mod dialect;

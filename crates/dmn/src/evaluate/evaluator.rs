@@ -218,7 +218,9 @@ impl<'r, 'e> Evaluator<'r, 'e> {
     #[cold]
     fn collect_warnings(&mut self, element: &Arc<str>, expression: &Expression) {
         let text: Arc<str> = expression.text().into();
-        for warning in self.session.take_warnings() {
+        let mut warnings = self.session.take_warnings();
+        expression.remove_expected(&mut warnings);
+        for warning in warnings {
             if self.warnings.len() < WARNINGS_MAX {
                 let warning = TracedWarning::new(element.clone(), text.clone(), warning);
                 self.warnings.push(warning);
