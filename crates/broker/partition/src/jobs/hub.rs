@@ -47,7 +47,7 @@ struct StreamsOfType {
     starving: bool,
 }
 
-/// Streams that may get the same jobs, served round-robin. Without access control a job type has one group.
+/// Streams that may get the same jobs, served round-robin. Tenants, rights and leases tell groups apart.
 struct Group {
     /// The id of its first stream.
     id: u64,

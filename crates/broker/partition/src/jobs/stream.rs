@@ -45,6 +45,7 @@ impl JobStreamSpec {
     /// Whether both streams of a job type may get the same jobs.
     pub(crate) fn selects_like(&self, other: &Self) -> bool {
         self.tenant_ids == other.tenant_ids
+            && self.with_lease == other.with_lease
             && restriction(&self.caller) == restriction(&other.caller)
     }
 }
@@ -105,5 +106,17 @@ impl Drop for JobStream {
     fn drop(&mut self) {
         // Leave the hub first, so that the yielded jobs are not pushed to this stream again.
         self.hub.remove(self.id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_leasing_stream_gets_leased_jobs() {
+        let plain = JobStreamSpec::default();
+        assert!(plain.selects_like(&JobStreamSpec { worker: "other".to_owned(), ..plain.clone() }));
+        assert!(!plain.selects_like(&JobStreamSpec { with_lease: true, ..plain.clone() }));
     }
 }
