@@ -24,6 +24,7 @@ pub mod limits;
 pub mod model;
 mod properties;
 mod read;
+pub mod retry_policy;
 pub mod secrets;
 pub mod timer;
 mod xml;

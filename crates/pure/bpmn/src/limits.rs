@@ -45,3 +45,7 @@ pub const DEADLOCK_STEPS_MAX: usize = 4 * DEADLOCK_PROCESS_STEPS_MAX;
 
 /// Elements that a deadlock warning shows of its path. A person reads it; the middle of a longer one is elided.
 pub const DEADLOCK_PATH_ELEMENTS_MAX: usize = 30;
+
+/// Longest growing retry backoff of a job whose model sets no maximum, in milliseconds: a fixed worker gets the job
+/// within a day.
+pub const RETRY_BACKOFF_DEFAULT_MAX_MS: i64 = 24 * 60 * 60 * 1000;

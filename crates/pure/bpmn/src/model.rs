@@ -59,6 +59,8 @@ pub struct Process {
     pub has_inclusive_joins: bool,
     /// Whether something can be compensated.
     pub has_compensation: bool,
+    /// `skep.traceContext`: its jobs get the trace context of the request that created their instance.
+    pub propagates_trace: bool,
     /// About how much memory it takes.
     pub bytes_estimate: usize,
     /// Something in it that earlier releases cannot parse.
@@ -112,6 +114,25 @@ pub struct Element {
     pub compensation_handler: Option<ElementIndex>,
     /// `zeebe:agentDefinition`: its worker is an AI agent.
     pub agent: Option<AgentKind>,
+    /// Of an error catch event: where its handler reads the error.
+    pub error_variables: Option<Box<ErrorVariables>>,
+}
+
+/// The variables that an error catch event sets in its flow scope.
+#[derive(Clone, Debug, Default)]
+pub struct ErrorVariables {
+    /// `skep.errorCodeVariable`.
+    pub code: Option<Arc<str>>,
+    /// `skep.errorMessageVariable`.
+    pub message: Option<Arc<str>>,
+}
+
+impl ErrorVariables {
+    /// Whether one of them has this name.
+    #[must_use]
+    pub fn has(&self, name: &str) -> bool {
+        self.code.as_deref() == Some(name) || self.message.as_deref() == Some(name)
+    }
 }
 
 /// What an element is, with all that its behavior needs.

@@ -20,6 +20,7 @@ mod origin;
 mod references;
 mod rules;
 mod scope;
+mod skep_settings;
 mod tag;
 mod tasks;
 mod tools;
@@ -113,6 +114,7 @@ fn check_ids(report: &mut Report, definitions: Node<'_>) {
 fn finish(report: &Report, draft: ProcessDraft<'_>, warnings: Vec<Violation>) -> Option<Process> {
     let bytes_estimate = footprint::estimate(&draft);
     let newer_construct = newer::find(&draft);
+    let propagates_trace = draft.elements.first()?.settings.propagates_trace;
     let mut elements = Vec::with_capacity(draft.elements.len());
     for element in draft.elements {
         let id: Arc<str> = Arc::from(element.id);
@@ -133,6 +135,7 @@ fn finish(report: &Report, draft: ProcessDraft<'_>, warnings: Vec<Violation>) ->
             listeners: element.listeners,
             compensation_handler: element.compensation_handler,
             agent: element.agent,
+            error_variables: element.settings.error_variables,
         });
     }
     let mut flows = Vec::with_capacity(draft.flows.len());
@@ -154,6 +157,7 @@ fn finish(report: &Report, draft: ProcessDraft<'_>, warnings: Vec<Violation>) ->
     Some(Process {
         has_inclusive_joins,
         has_compensation,
+        propagates_trace,
         bytes_estimate,
         newer_construct,
         id: Arc::clone(&root.id),

@@ -72,10 +72,9 @@ fn replacement(name: &str) -> Option<&'static str> {
         "async" | "asyncBefore" | "asyncAfter" | "exclusive" => {
             "every job and wait state is a commit point, so remove it"
         }
-        "errorCodeVariable"
-        | "errorMessageVariable"
-        | "escalationCodeVariable"
-        | "errorMessage" => ERROR_VARIABLES,
+        "errorCodeVariable" => "give the event the zeebe:property skep.errorCodeVariable",
+        "errorMessageVariable" => "give the event the zeebe:property skep.errorMessageVariable",
+        "escalationCodeVariable" | "errorMessage" => ERROR_VARIABLES,
         "errorEventDefinition" => "let the worker throw the BPMN error",
         "variableName" | "variableEvents" => "use zeebe:conditionalFilter",
         "versionTag" => "use zeebe:versionTag",

@@ -8,6 +8,7 @@ use skep_feel::Expression;
 use crate::model::{
     AgentKind, ElementIndex, ElementKind, FlowIndex, Form, Listener, Mapping, MultiInstance,
 };
+use crate::read::skep_settings::Settings;
 use crate::read::tag::Tag;
 use crate::xml::Node;
 
@@ -43,6 +44,7 @@ pub(crate) struct ElementDraft<'a> {
     pub(crate) listeners: Vec<Listener>,
     pub(crate) compensation_handler: Option<ElementIndex>,
     pub(crate) agent: Option<AgentKind>,
+    pub(crate) settings: Settings,
     /// `None` until it is read, and when it is refused.
     pub(crate) kind: Option<ElementKind>,
 }
@@ -79,6 +81,7 @@ impl<'a> ElementDraft<'a> {
             listeners: Vec::new(),
             compensation_handler: None,
             agent: None,
+            settings: Settings::default(),
             kind: None,
         }
     }

@@ -17,6 +17,7 @@ use crate::read::mappings;
 use crate::read::multi_instance;
 use crate::read::references;
 use crate::read::scope::{is_true, is_true_or_absent};
+use crate::read::skep_settings;
 use crate::read::tag::Tag;
 use crate::read::tasks;
 use crate::read::user_tasks;
@@ -51,6 +52,7 @@ pub(crate) fn read<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut P
         let agent = tasks::agent(report, &extensions);
         let kind = kind(report, globals, draft, index, node, tag, &extensions);
         listeners::check_reachable(report, node, kind.as_ref(), &listeners);
+        let settings = skep_settings::of_element(report, node, tag == Tag::Process, kind.as_ref());
         if let Some(ElementKind::BoundaryEvent(boundary)) = &kind {
             let compensates = matches!(boundary.definition, EventDefinition::Compensation { .. });
             let handler =
@@ -66,6 +68,7 @@ pub(crate) fn read<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut P
             element.multi_instance = multi_instance;
             element.listeners = listeners;
             element.agent = agent;
+            element.settings = settings;
             element.kind = kind;
         }
     }

@@ -12,6 +12,7 @@ use crate::read::extensions::{Extensions, check_extension_attributes};
 use crate::read::globals::{Globals, MessageUse};
 use crate::read::references::binding;
 use crate::read::scope::is_true;
+use crate::read::skep_settings;
 use crate::read::value::{
     bounded_text, braced_hint, expression, required_value, static_text, value, variable_path,
 };
@@ -185,6 +186,7 @@ pub(crate) fn headers_in(report: &mut Report, holder: Node<'_>) -> Headers {
             headers.push((key, text));
         }
     }
+    skep_settings::check_headers(report, holder);
     let bytes: usize = headers.iter().map(|(key, text)| key.len() + text.len()).sum();
     if bytes > HEADERS_BYTES_MAX {
         let reason = format!(

@@ -167,7 +167,7 @@ pub(crate) fn variable_path(
     Some(segments.into_iter().map(Arc::from).collect())
 }
 
-fn is_name(segment: &str) -> bool {
+pub(crate) fn is_name(segment: &str) -> bool {
     let mut characters = segment.chars();
     characters.next().is_some_and(|first| first.is_ascii_alphabetic() || first == '_')
         && characters.all(|other| other.is_ascii_alphanumeric() || other == '_')

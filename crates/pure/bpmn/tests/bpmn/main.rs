@@ -10,5 +10,6 @@ mod exported;
 mod files;
 mod public;
 mod refused;
+mod skep_settings;
 mod unsupported;
 mod warned;
