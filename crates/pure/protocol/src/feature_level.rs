@@ -157,6 +157,15 @@ impl Feature {
     /// BATCH_OPERATION_CREATION APPEND and START. Below it, all items of an operation are in one command.
     pub const PAGED_SELECTION: Self =
         Self { name: "a batch operation that is selected in pages", level: FeatureLevel::V5 };
+    /// EXPRESSION_WARNING records. Below it, only decision instances have warnings.
+    pub const EXPRESSION_WARNINGS: Self =
+        Self { name: "the warnings of an element", level: FeatureLevel::V5 };
+    /// A replica at level 4 would drop the form.
+    pub const RETAINED_FORM: Self =
+        Self { name: "retaining a deleted form", level: FeatureLevel::V5 };
+    /// A replica at level 4 would not store it, or never remove it.
+    pub const TRACE_CONTEXT: Self =
+        Self { name: "the trace context of an instance", level: FeatureLevel::V5 };
 
     /// A feature of level 2.
     #[must_use]
@@ -247,6 +256,8 @@ impl Payload {
             Self::Deployment(_, it) if it.import.is_some() => Some(Feature::IMPORT),
             Self::Purge(..) => Some(Feature::PURGE),
             Self::Retention(..) => Some(Feature::RETENTION),
+            Self::ExpressionWarning(..) => Some(Feature::EXPRESSION_WARNINGS),
+            Self::Form(_, it) if it.is_retained => Some(Feature::RETAINED_FORM),
             Self::BatchOperationCreation(intent, it)
                 if it.is_selecting || !matches!(intent, Create | Created) =>
             {

@@ -31,6 +31,12 @@ pub enum Field<'a> {
     Names(&'static [&'static str]),
     /// Texts, each as an object with one field of this name.
     Each(&'static str, &'a [String]),
+    /// The same, with the field `type` in each object: its constant value, the name of the other field, and the texts.
+    EachOfType(&'static str, &'static str, &'a [String]),
+    /// In a nested record: the tenant of the record around it.
+    RecordTenant,
+    /// In an item of a list: the key of the record, a dash, and the item's number from 1.
+    ItemKey,
     /// Texts by their names.
     Headers(&'a [Header]),
     /// Keys.

@@ -42,3 +42,9 @@ pub const SOURCE_KEY_BYTES_MAX: usize = 256;
 
 /// Bytes of an encoded call hierarchy. It is imported atomically, so its records have to fit one log entry.
 pub const HIERARCHY_BYTES_MAX: usize = 14 * 1024 * 1024;
+
+/// Distinct FEEL warnings that the history keeps of one element or decision instance. The first ones name the cause.
+pub const INSTANCE_WARNINGS_MAX: usize = 10;
+
+/// Bytes of the expression that such a warning quotes: a few lines around the fault.
+pub const WARNING_EXPRESSION_BYTES_MAX: usize = 256;

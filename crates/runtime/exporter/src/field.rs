@@ -6,12 +6,26 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use skep_feel::msgpack::{append_json, append_json_text};
 use skep_protocol::fields::{Field, Fields};
-use skep_protocol::{Key, Path, Payload};
+use skep_protocol::{Key, Path, Payload, tenant_or_default};
 
 use crate::record::OrNone;
 
-/// Appends the fields of a value as one object; `key` is that of its record.
-pub(crate) fn append_fields(key: Key, value: &dyn Fields, out: &mut String) {
+/// What nested fields need of the record around them.
+#[derive(Clone, Copy)]
+struct Enclosing<'a> {
+    key: Key,
+    tenant_id: &'a str,
+    /// Within a list of records: the number of the item, from 1.
+    item: usize,
+}
+
+/// Appends a value as one object; `key` is that of its record.
+pub(crate) fn append_payload(key: Key, payload: &Payload, out: &mut String) {
+    let tenant_id = tenant_or_default(payload.tenant_id().unwrap_or_default());
+    append_fields(Enclosing { key, tenant_id, item: 0 }, payload.fields(), out);
+}
+
+fn append_fields(enclosing: Enclosing<'_>, value: &dyn Fields, out: &mut String) {
     out.push('{');
     let (mut first, mut open) = (true, "");
     value.visit(&mut |name, field| {
@@ -28,12 +42,13 @@ pub(crate) fn append_fields(key: Key, value: &dyn Fields, out: &mut String) {
         open = group;
         // Names are ours and need no escapes.
         let _ = write!(out, "\"{name}\":");
-        append_field(key, field, out);
+        append_field(enclosing, field, out);
     });
     out.push_str(if open.is_empty() { "}" } else { "}}" });
 }
 
-fn append_field(key: Key, field: Field<'_>, out: &mut String) {
+fn append_field(enclosing: Enclosing<'_>, field: Field<'_>, out: &mut String) {
+    let Enclosing { key, tenant_id, item } = enclosing;
     match field {
         Field::Text(text) => append_json_text(text, out),
         Field::Integer(number) => append_number(number, out),
@@ -50,6 +65,13 @@ fn append_field(key: Key, field: Field<'_>, out: &mut String) {
             append_json_text(text, out);
             out.push('}');
         }),
+        Field::EachOfType(kind, name, texts) => append_list(texts, out, |text, out| {
+            let _ = write!(out, "{{\"type\":\"{kind}\",\"{name}\":");
+            append_json_text(text, out);
+            out.push('}');
+        }),
+        Field::RecordTenant => append_json_text(tenant_id, out),
+        Field::ItemKey => append_json_text(&format!("{key}-{item}"), out),
         Field::Headers(headers) => {
             out.push('{');
             for (index, header) in headers.iter().enumerate() {
@@ -77,14 +99,15 @@ fn append_field(key: Key, field: Field<'_>, out: &mut String) {
         }
         Field::Records(records) => {
             out.push('[');
-            let mut first = true;
+            let mut item = 0;
             records.each(&mut |record| {
-                out.push_str(if std::mem::take(&mut first) { "" } else { "," });
-                append_fields(key, record, out);
+                out.push_str(if item == 0 { "" } else { "," });
+                item += 1;
+                append_fields(Enclosing { item, ..enclosing }, record, out);
             });
             out.push(']');
         }
-        Field::Record(Some(record)) => append_fields(key, record, out),
+        Field::Record(Some(record)) => append_fields(enclosing, record, out),
         Field::Record(None) => out.push_str("null"),
         Field::Command(value_type, intent, value) => {
             let numbers = u8::try_from(value_type).ok().zip(u8::try_from(intent).ok());
@@ -92,7 +115,7 @@ fn append_field(key: Key, field: Field<'_>, out: &mut String) {
                 Payload::decode(value_type, intent, value.clone()).ok().flatten()
             });
             match command.filter(|_| !value.is_empty()) {
-                Some(command) => append_fields(key, command.fields(), out),
+                Some(command) => append_payload(key, &command, out),
                 None => out.push_str("null"),
             }
         }

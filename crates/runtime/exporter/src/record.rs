@@ -5,7 +5,7 @@ use std::fmt::Write;
 use skep_feel::msgpack::append_json_text;
 use skep_protocol::{Key, NO_KEY, PartitionId, Payload, Record, RecordType};
 
-use crate::field::append_fields;
+use crate::field::append_payload;
 
 /// Format of all records so far; readers ask for it.
 const RECORD_VERSION: u32 = 1;
@@ -68,7 +68,7 @@ impl RecordWriter<'_> {
 
 /// Appends the value of the record with this key as a JSON object.
 pub fn append_value(key: Key, payload: &Payload, out: &mut String) {
-    append_fields(key, payload.fields(), out);
+    append_payload(key, payload, out);
 }
 
 /// A key, position or reference; -1 when there is none.
@@ -79,6 +79,9 @@ impl std::fmt::Display for OrNone {
         if self.0 == NO_KEY { f.write_str("-1") } else { self.0.fmt(f) }
     }
 }
+
+#[cfg(test)]
+mod protocol_tests;
 
 #[cfg(test)]
 mod tests {

@@ -8,12 +8,21 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: FormIntent, value: &For
     let id = (TenantName::new(&value.tenant_id, &value.form_id), value.version);
     match intent {
         FormIntent::Created => {
+            // A bootstrap after a forced reconfiguration may undo a deletion.
+            state.retained_forms.remove_if_there(&key);
             state.forms.insert(key, value.clone());
             add_version(&mut state.form_versions, &mut state.form_versions_highest, &id, key);
             let kind = DefinitionKind::Form;
             state.version_created(kind, &id.0, value.deployment_key, &value.version_tag);
         }
+        FormIntent::Deleted if state.retained_forms.contains(&key) => {
+            state.retained_forms.remove(&key);
+        }
         FormIntent::Deleted => {
+            if value.is_retained {
+                let form = state.forms.expect(&key);
+                state.retained_forms.insert(key, form);
+            }
             state.forms.remove(&key);
             state.form_versions.remove(&id);
             state.version_deleted(key);

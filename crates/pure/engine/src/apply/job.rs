@@ -25,6 +25,7 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: JobIntent, value: &JobR
             change(state, key, JobState::Activatable, |job| {
                 job.deadline_ms = 0;
                 job.recurring_time_ms = 0;
+                job.timeouts = value.timeouts;
                 job.worker.clear();
             });
         }
@@ -74,6 +75,7 @@ fn failed(state: &mut State, key: Key, value: &JobRecord) {
     };
     change(state, key, target, |job| {
         job.copy_failure(value);
+        (job.failures, job.timeouts) = (value.failures, value.timeouts);
         job.recurring_time_ms = value.recurring_time_ms;
         job.deadline_ms = 0;
         job.worker.clear();

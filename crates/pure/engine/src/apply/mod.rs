@@ -175,6 +175,7 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         | Payload::ProcessInstanceMigration(..)
         | Payload::ConditionalEvaluation(..)
         | Payload::Escalation(..)
+        | Payload::ExpressionWarning(..)
         | Payload::ResourceDeletion(..)
         | Payload::Error(..) => {}
     }

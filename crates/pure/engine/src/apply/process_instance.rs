@@ -275,6 +275,9 @@ fn ended(state: &mut State, key: Key, value: &ProcessInstanceRecord, last: Lifec
             shared_business_id::leave(state, &id, key);
         }
     }
+    if !state.trace_contexts.is_unused() {
+        state.trace_contexts.remove_if_there(&key);
+    }
     if state.is_suspended(key) {
         suspension::forget(state, key);
     }
@@ -365,6 +368,9 @@ pub(crate) fn apply_creation(
     }
     for element_id in &value.terminate_after_element_ids {
         state.ends_behind.insert((value.process_instance_key, element_id.clone()), ());
+    }
+    if let Some(trace) = value.trace_context.as_deref() {
+        state.trace_contexts.insert(value.process_instance_key, trace.clone());
     }
     if record.operation_reference == 0 {
         return;

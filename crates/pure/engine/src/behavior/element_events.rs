@@ -52,6 +52,7 @@ impl Context<'_> {
 
     /// Writes a lifecycle event of an element instance.
     pub(crate) fn write(&mut self, current: &Current, intent: ProcessInstanceIntent) {
+        self.write_warnings();
         let stored = &*current.instance.record;
         self.event_with(current.key, |strings| {
             let record = ProcessInstanceRecord {

@@ -28,7 +28,7 @@ pub(crate) struct JobProperties {
     pub(crate) kind: JobKind,
     /// The listener's event type, and its index among the listeners of that type.
     pub(crate) listener: (ListenerEvent, u32),
-    /// Empty, unless an imported job was leased in its source.
+    /// Empty, unless it continues a leased job: after an import, or after an uncaught error.
     pub(crate) lease_token: String,
 }
 
@@ -198,6 +198,7 @@ impl Context<'_> {
         let properties = JobProperties {
             kind,
             priority: old.priority,
+            lease_token: old.lease_token,
             ..JobProperties::new(old.job_type, old.retries, old.headers)
         };
         self.create_job(old.element_instance_key, &instance, properties);

@@ -145,6 +145,7 @@ impl Context<'_> {
                     let Traced { evaluation, masked: mask, fields: found } =
                         tracing.evaluate(feel, &self.feel().environment())?;
                     let found = found.ok_or_else(|| secrets::transformed(feel))?;
+                    self.feel().report(feel, &evaluation.warnings, scope_key);
                     (Whole::from(evaluation.value), Whole::from(mask), found)
                 }
                 source => {
@@ -186,9 +187,9 @@ impl Context<'_> {
         } else {
             expression::evaluate(feel, seen, &environment, ErrorType::IoMappingError)
         };
-        evaluation
-            .map(|evaluation| Whole::from(evaluation.value))
-            .map_err(|problem| problem.at_scope(scope_key))
+        let evaluation = evaluation.map_err(|problem| problem.at_scope(scope_key))?;
+        self.feel().report(feel, &evaluation.warnings, scope_key);
+        Ok(Whole::from(evaluation.value))
     }
 }
 

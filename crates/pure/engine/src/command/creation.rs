@@ -47,6 +47,10 @@ pub(super) fn create(
     let process_instance_key = context.next_key();
     let mut created = created_record(value, &definition, process_instance_key);
     created.request_fingerprint = fingerprint;
+    if definition.process.propagates_trace && context.feature_level >= Feature::TRACE_CONTEXT.level
+    {
+        created.trace_context.clone_from(&value.trace_context);
+    }
     context.event(
         process_instance_key,
         Payload::ProcessInstanceCreation(Intent::Created, created.clone()),

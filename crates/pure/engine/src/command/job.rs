@@ -1,19 +1,16 @@
 //! Commands on one job.
 
-use skep_protocol::{
-    Command, ErrorType, JobIntent, JobKind, JobRecord, Key, ListenerEvent, NO_KEY, Payload,
-};
+use skep_protocol::{Command, JobIntent, JobKind, JobRecord, Key, ListenerEvent, NO_KEY, Payload};
 
 use super::business_id;
+use super::job_retry::{fail, offer_again, shorten, undeliverable};
 use super::rejection::{
     Verdict, invalid_argument, invalid_state, job_verb, missing_target, not_found,
 };
 use crate::behavior::user_task::check_dates;
 use crate::behavior::{precondition, variables};
-use crate::context::{Context, Effect};
+use crate::context::Context;
 use crate::execution::error::{Thrown, unhandled};
-use crate::limits::ERROR_MESSAGE_CHARS_MAX;
-use crate::model::problem::Problem;
 use crate::state::step::Step;
 use crate::state::{Job, JobState};
 use crate::value::document;
@@ -206,39 +203,6 @@ fn check_result(job: &JobRecord, value: &JobRecord) -> Result<(), String> {
     Ok(())
 }
 
-fn fail(context: &mut Context<'_>, command: &Command, job: Job, value: &JobRecord) {
-    let mut record = job.record;
-    record.copy_failure(value);
-    record.error_message = shorten(&value.error_message);
-    record.retry_back_off_ms = value.retry_back_off_ms;
-    record.recurring_time_ms = if value.retries > 0 && value.retry_back_off_ms > 0 {
-        context.now_ms.saturating_add(value.retry_back_off_ms)
-    } else {
-        0
-    };
-    context.settle_history(command.key, None);
-    context.accept(command.key, Payload::Job(JobIntent::Failed, record.clone()));
-    if let Ok(entries) = variables::entries(&value.variables) {
-        context.set_local_all(record.element_instance_key, entries);
-    }
-    if record.retries <= 0 {
-        let message = if record.error_message.is_empty() {
-            "No more retries left.".to_owned()
-        } else {
-            record.error_message.clone()
-        };
-        let error_type = match record.kind() {
-            JobKind::BpmnElement => ErrorType::JobNoRetries,
-            JobKind::ExecutionListener => ErrorType::ExecutionListenerNoRetries,
-            JobKind::TaskListener => ErrorType::TaskListenerNoRetries,
-            JobKind::AdHocSubProcess => ErrorType::AdHocSubProcessNoRetries,
-        };
-        context.raise_for_job(command.key, &record, Problem::new(error_type, message));
-    } else if record.recurring_time_ms == 0 {
-        context.effect(Effect::JobsAvailable { job_type: record.job_type });
-    }
-}
-
 fn throw_error(
     context: &mut Context<'_>,
     command: &Command,
@@ -266,8 +230,10 @@ fn throw_error(
         variables: value.variables.clone(),
     };
     match caught {
-        Ok(Err(known)) => context
-            .stop_job_at(command.key, unhandled(&record.error_code, &known).retry_with(throw)),
+        Ok(Err(known)) => {
+            let problem = unhandled(&record.error_code, &record.error_message, &known);
+            context.stop_job_at(command.key, problem.retry_with(throw));
+        }
         _ => context.step(throw),
     }
     Ok(())
@@ -315,57 +281,6 @@ fn update(
     };
     context.accept(key, Payload::Job(done, record));
     Ok(())
-}
-
-/// The activation or back-off ended, or the job could not be delivered: it is activatable again.
-fn offer_again(
-    context: &mut Context<'_>,
-    command: &Command,
-    intent: JobIntent,
-    job: Job,
-) -> Verdict {
-    let too_early = match intent {
-        JobIntent::TimeOut => job.record.deadline_ms > context.now_ms,
-        JobIntent::RecurAfterBackoff => {
-            job.record.recurring_time_ms == 0 || job.record.recurring_time_ms > context.now_ms
-        }
-        _ => false,
-    };
-    if too_early {
-        return Err(invalid_state(format!(
-            "Expected job with key '{}' to be due, but it is not",
-            command.key
-        )));
-    }
-    let done = match intent {
-        JobIntent::TimeOut => JobIntent::TimedOut,
-        JobIntent::RecurAfterBackoff => JobIntent::RecurredAfterBackoff,
-        _ => JobIntent::Yielded,
-    };
-    let job_type = job.record.job_type.clone();
-    context.accept(command.key, Payload::Job(done, job.record));
-    context.effect(Effect::JobsAvailable { job_type });
-    Ok(())
-}
-
-/// The gateway cannot put the secrets into the job. Its retries stay: no worker has seen it.
-fn undeliverable(context: &mut Context<'_>, command: &Command, job: Job, value: &JobRecord) {
-    let error_type = if value.error_code == ErrorType::MessageSizeExceeded.name() {
-        ErrorType::MessageSizeExceeded
-    } else {
-        ErrorType::SecretResolutionError
-    };
-    context.event(command.key, Payload::Job(JobIntent::Yielded, job.record.clone()));
-    context.raise_for_job(
-        command.key,
-        &job.record,
-        Problem::new(error_type, shorten(&value.error_message)),
-    );
-    context.respond_accepted(command.key, Payload::Job(JobIntent::Yielded, job.record));
-}
-
-fn shorten(message: &str) -> String {
-    message.chars().take(ERROR_MESSAGE_CHARS_MAX).collect()
 }
 
 /// Sets the variables of an execution listener: an end listener's propagate to the flow scope, the others are local.

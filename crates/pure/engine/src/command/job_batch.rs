@@ -3,13 +3,14 @@
 use bytes::Bytes;
 use skep_protocol::{
     Command, ErrorType, Feature, JobBatchIntent, JobBatchRecord, JobKind, JobRecord, Key, NO_KEY,
-    Payload, UserTaskRecord,
+    Payload, TraceContext, UserTaskRecord,
 };
 
 use super::job_permit;
 use super::job_selection::select;
 use super::rejection::{Verdict, invalid_argument};
 use crate::apply::lease_token;
+use crate::behavior::job::header;
 use crate::behavior::secrets::locate_secrets;
 use crate::context::{ActivatedJob, Context, Response};
 use crate::limits::{JOBS_RESPONSE_BYTES_MAX, JOBS_TOO_LARGE_MAX};
@@ -141,6 +142,20 @@ fn describe_instance(context: &Context<'_>, key: Key, job: &mut JobRecord) {
     (job.tags, job.business_id) = instances.read(&instance, names).unwrap_or_default();
     if context.state.predates_business_id(instance, key) {
         job.business_id.clear();
+    }
+    let traces = &context.state.trace_contexts;
+    if !traces.is_unused()
+        && let Some(trace) = traces.get(&job.root_process_instance_key)
+    {
+        add_trace_headers(job, trace);
+    }
+}
+
+/// The model's own header wins. The two headers are only valid together.
+fn add_trace_headers(job: &mut JobRecord, TraceContext { traceparent, tracestate }: TraceContext) {
+    let headers = [header("traceparent", traceparent), header("tracestate", tracestate)];
+    if !job.headers.iter().any(|own| headers.iter().any(|it| it.key == own.key)) {
+        job.headers.extend(headers.into_iter().filter(|it| !it.value.is_empty()));
     }
 }
 

@@ -24,6 +24,7 @@ mod job_batch;
 mod job_limit;
 mod job_permit;
 mod job_pool;
+mod job_retry;
 mod job_selection;
 mod message;
 mod message_correlation;

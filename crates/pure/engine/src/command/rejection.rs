@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use skep_protocol::{
     AgentInstanceIntent, Command, JobIntent, Payload, ProcessInstanceIntent, Rejection,
-    RejectionType,
+    RejectionType, UserTaskIntent, UserTaskRecord,
 };
 
 use crate::state::{ElementInstance, State, target};
@@ -64,6 +64,14 @@ pub(crate) fn job_verb(intent: JobIntent) -> Option<&'static str> {
     })
 }
 
+/// How a rejection names a user task command. Unassigning is ASSIGN without an assignee.
+pub(crate) fn user_task_verb(intent: UserTaskIntent, value: &UserTaskRecord) -> String {
+    match intent {
+        UserTaskIntent::Assign if value.assignee.is_empty() => "unassign".to_owned(),
+        _ => intent.name().to_lowercase(),
+    }
+}
+
 /// The target of a command does not exist. A key of another tenant gets the same rejection, so it reveals nothing.
 #[cold]
 pub(crate) fn missing_target(command: &Command) -> Rejection {
@@ -102,8 +110,9 @@ pub(crate) fn missing_target(command: &Command) -> Rejection {
             let verb = job_verb(*intent).unwrap_or_default();
             format!("Expected to {verb} {what} with key '{key}', but no such job was found")
         }
-        Payload::UserTask(..) => format!(
-            "Expected to {verb} user task with key '{key}', but no such user task was found"
+        Payload::UserTask(intent, value) => format!(
+            "Expected to {} user task with key '{key}', but no such user task was found",
+            user_task_verb(*intent, value)
         ),
         Payload::Timer(..) => format!(
             "Expected to {verb} timer with key '{key}', but no such timer is pending. It may have fired or been canceled; each repetition of a cycle has a new key."

@@ -1,11 +1,12 @@
 //! RESOURCE_DELETION DELETE: a process definition accepts no new instances, and is deleted when its last one ends.
-//! Decision requirements graphs with their decisions, forms and other resources are deleted immediately.
+//! Decision requirements graphs with their decisions, forms and other resources are deleted immediately. A form stays
+//! readable by its key, unless its history is deleted too.
 
 use skep_protocol::key::partition_of;
 use skep_protocol::{
     BatchOperationRecord, Command, DecisionIntent, DecisionRequirementsIntent,
-    DefinitionDrainIntent as Intent, DefinitionDrainRecord, DeployedResourceRecord, FormIntent,
-    FormRecord, HistoryDeletionRecord, HistoryType, Key,
+    DefinitionDrainIntent as Intent, DefinitionDrainRecord, DeployedResourceRecord, Feature,
+    FormIntent, FormRecord, HistoryDeletionRecord, HistoryType, Key,
     MessageStartEventSubscriptionRecord as StartSubscription, NO_KEY, Payload, ProcessIntent,
     ResourceDeletionIntent, ResourceDeletionRecord, ResourceIntent,
 };
@@ -38,7 +39,11 @@ pub(super) fn delete(
         (true, None, true) => Some(HistoryType::DecisionRequirements),
         (true, None, false) => value.type_in_history(),
     };
-    let is_file = is_graph || state.forms.contains(&key) || state.resources.contains(&key);
+    let erases_form = value.delete_history
+        && context.feature_level >= Feature::RETAINED_FORM.level
+        && state.read_form(key, |_| ()).is_some();
+    let is_file =
+        is_graph || erases_form || state.forms.contains(&key) || state.resources.contains(&key);
     // A definition that drains can be deleted again.
     if is_deployed.is_none() && !is_file && history_type.is_none() {
         return Err(missing_target(command));
@@ -52,7 +57,7 @@ pub(super) fn delete(
     let value = ResourceDeletionRecord {
         resource_key: key,
         tenant_id: value.tenant_id.clone(),
-        delete_history: history_type.is_some(),
+        delete_history: history_type.is_some() || erases_form,
         resource_id: value.resource_id.clone(),
         resource_type: history_type.unwrap_or_default() as i32,
         batch_operation: operation.map(|it| Box::new(batch_operation::start(context, &it))),
@@ -84,7 +89,13 @@ pub(super) fn delete(
 }
 
 fn delete_history(context: &mut Context<'_>, value: &ResourceDeletionRecord) {
-    if value.delete_history {
+    if !value.delete_history {
+        return;
+    }
+    if let Some(form) = context.state.retained_forms.get(&value.resource_key) {
+        let form = FormRecord { resource: bytes::Bytes::new(), ..form };
+        context.event(value.resource_key, Payload::Form(FormIntent::Deleted, form));
+    } else if value.resource_type() != HistoryType::ProcessInstance {
         let operation = value.batch_operation.as_ref();
         let deletion = HistoryDeletionRecord {
             resource_key: value.resource_key,
@@ -102,7 +113,8 @@ pub(super) fn delete_resource(context: &mut Context<'_>, key: Key, starts: &[Sta
     delete_definition(context, key, starts);
     delete_decision_requirements(context, key);
     if let Some(form) = context.state.forms.get(&key) {
-        let form = FormRecord { resource: bytes::Bytes::new(), ..form };
+        let is_retained = context.feature_level >= Feature::RETAINED_FORM.level;
+        let form = FormRecord { resource: bytes::Bytes::new(), is_retained, ..form };
         context.event(key, Payload::Form(FormIntent::Deleted, form));
     }
     if let Some(resource) = context.state.resources.get(&key) {

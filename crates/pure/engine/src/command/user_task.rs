@@ -4,6 +4,7 @@ use skep_protocol::{Command, Rejection, UserTaskIntent, UserTaskRecord};
 
 use super::rejection::{
     Verdict, check_variables, invalid_argument, invalid_state, missing_target, not_a_command,
+    user_task_verb,
 };
 use crate::behavior::user_task::{check_dates, check_task_precondition, copy_attributes};
 use crate::context::Context;
@@ -23,7 +24,7 @@ pub(super) fn process(
         UserTaskIntent::Update => update,
         _ => return Err(not_a_command(command)),
     };
-    let verb = intent.name().to_lowercase();
+    let verb = user_task_verb(intent, value);
     let task = context.state.user_tasks.get(&key).ok_or_else(|| missing_target(command))?;
     if context.state.is_suspended(task.record.process_instance_key) {
         return Err(invalid_state(format!(

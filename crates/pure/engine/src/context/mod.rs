@@ -5,6 +5,7 @@ pub(crate) mod partition;
 pub(crate) mod receivers;
 mod slices;
 pub(crate) mod waiting;
+mod warnings;
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -23,6 +24,7 @@ use crate::model::current::{AD_HOC_PATH, Current};
 use crate::model::definitions::{Definition, Definitions};
 use crate::model::feel::Feel;
 use crate::model::problem::Problem;
+use crate::model::warnings::PendingWarnings;
 use crate::state::State;
 use crate::state::budget::Budget;
 use crate::state::step::{Path, Queued, Step};
@@ -95,6 +97,7 @@ pub(crate) struct Context<'a> {
     intent: &'static str,
     /// Evaluations so far: each has a random seed of its own.
     evaluations: Cell<u64>,
+    warnings: PendingWarnings,
     /// Multi-instance bodies whose output collection has yet to be written.
     pub(crate) stale_outputs: BTreeSet<Key>,
     /// The multi-instance item after the one that was read last: body, loop counter, and offset in its chunk.
@@ -137,6 +140,7 @@ impl<'a> Context<'a> {
             source_position: 0,
             intent: "",
             evaluations: Cell::new(0),
+            warnings: PendingWarnings::default(),
             stale_outputs: BTreeSet::new(),
             next_item: Cell::default(),
             changed_variables: Vec::new(),
@@ -161,6 +165,7 @@ impl<'a> Context<'a> {
         let (source_position, intent) = (self.source_position, self.intent);
         let before = self.outcome.records.len();
         process(self);
+        self.write_warnings();
         (self.source_position, self.intent) = (source_position, intent);
         let records = self.outcome.records.get(before..).unwrap_or_default();
         let rejection = records.iter().find_map(|record| record.rejection.as_ref());
@@ -171,6 +176,7 @@ impl<'a> Context<'a> {
     pub(crate) fn forget_command(&mut self) {
         if self.outcome.records.len() == 1 {
             self.outcome.records.clear();
+            self.discard_warnings();
             self.source_position = 0;
             apply::take_back_command(self.state.0);
         }
@@ -187,6 +193,7 @@ impl<'a> Context<'a> {
         self.outcome.effects.truncate(effects);
         self.steps.clear();
         self.local_commands.clear();
+        self.discard_warnings();
         self.next_item.take();
         (self.source_position, self.key_counter) = (0, self.state.meta.key_counter);
     }
@@ -316,6 +323,7 @@ impl<'a> Context<'a> {
 
     /// Rejects the command: a record, and the response.
     pub(crate) fn reject(&mut self, command: &Command, rejection: Rejection) {
+        self.discard_warnings();
         self.push(command.key, RecordType::Rejection, Some(rejection.clone()), logged(command));
         self.respond_rejected(rejection);
     }
@@ -391,6 +399,7 @@ impl<'a> Context<'a> {
             now_ms: self.now_ms,
             evaluations: &self.evaluations,
             work: &self.budget.work,
+            warnings: &self.warnings,
         }
     }
 

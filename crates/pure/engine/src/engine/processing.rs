@@ -142,6 +142,7 @@ impl Engine {
             distribute::hold_response(context, command, request);
         }
         loop {
+            context.write_warnings();
             if steps.start == steps.end || context.is_slice_spent() {
                 context.spill();
             }

@@ -2,14 +2,17 @@
 //! boundary event of an activity, or an event sub-process of a scope.
 
 use bytes::Bytes;
-use skep_bpmn::model::{ElementKind, EventDefinition, Value};
+use skep_bpmn::model::{ElementKind, ErrorVariables, EventDefinition, Value};
 use skep_protocol::{ErrorType, Key, NO_KEY};
 
+use crate::behavior::variables;
 use crate::context::Context;
 use crate::limits::{CALL_DEPTH_MAX, SCOPE_DEPTH_MAX};
 use crate::model::current::Current;
+use crate::model::expression::encode;
 use crate::model::problem::{Outcome, Problem};
 use crate::state::Lifecycle;
+use crate::value::document;
 
 /// The catching element instance, and its event.
 pub(crate) struct Catch {
@@ -65,13 +68,34 @@ impl Thrown<'_> {
 
 impl Context<'_> {
     /// Throws an error from an element: interrupts who catches it, or says what would have been caught.
-    pub(super) fn throw_error(&mut self, key: Key, code: &str, variables: Bytes) -> Outcome {
-        match self.find_catch(key, Thrown::Error(code))? {
-            Ok(catch) => {
-                self.trigger_event(&catch.current, &catch.event_id, variables);
-                Ok(())
-            }
-            Err(known) => Err(unhandled(code, &known)),
+    pub(super) fn throw_error(
+        &mut self,
+        key: Key,
+        code: &str,
+        message: &str,
+        variables: Bytes,
+    ) -> Outcome {
+        let catch = self.find_catch(key, Thrown::Error(code))?;
+        let catch = catch.map_err(|known| unhandled(code, message, &known))?;
+        let event = catch.current.definition.find(&catch.event_id);
+        let variables = match event.and_then(|(_, event)| event.error_variables.as_deref()) {
+            Some(names) => with_error(&variables, names, code, message)?,
+            None => variables,
+        };
+        self.trigger_event(&catch.current, &catch.event_id, variables);
+        Ok(())
+    }
+
+    /// Moves the code and the message out of the variables of an error catch event. They become local to its flow scope,
+    /// so the whole handler sees them, and concurrent scopes do not overwrite each other's.
+    pub(super) fn set_error_variables(
+        &mut self,
+        event: &Current,
+        entries: &mut Vec<(String, Bytes)>,
+    ) {
+        if let Some(names) = &event.element().error_variables {
+            let error = entries.extract_if(.., |(name, _)| names.has(name)).collect();
+            self.set_local_all(event.flow_scope_key(), error);
         }
     }
 
@@ -139,8 +163,21 @@ fn catching(
     for_all.map(|(id, interrupting)| (id.to_owned(), interrupting))
 }
 
+/// The variables of an error, with its code and its message under these names. No message is null.
+fn with_error(thrown: &Bytes, names: &ErrorVariables, code: &str, message: &str) -> Outcome<Bytes> {
+    let mut entries = variables::entries(thrown)?;
+    entries.retain(|(name, _)| !names.has(name));
+    let message = Some(message.to_owned()).filter(|it| !it.is_empty());
+    for (name, value) in [(&names.code, code.into()), (&names.message, message.into())] {
+        entries.extend(name.as_deref().map(|name| (name.to_owned(), encode(&value))));
+    }
+    Ok(document::build(&entries))
+}
+
 /// The incident cause for an uncaught error.
-pub(crate) fn unhandled(code: &str, known: &[String]) -> Problem {
+pub(crate) fn unhandled(code: &str, message: &str, known: &[String]) -> Problem {
+    let message =
+        if message.is_empty() { String::new() } else { format!(" with message '{message}'") };
     let available = if known.is_empty() {
         "No error events are available in the scope.".to_owned()
     } else {
@@ -149,7 +186,7 @@ pub(crate) fn unhandled(code: &str, known: &[String]) -> Problem {
     Problem::new(
         ErrorType::UnhandledErrorEvent,
         format!(
-            "Expected to throw an error event with the code '{code}', but it was not caught. {available}"
+            "Expected to throw an error event with the code '{code}'{message}, but it was not caught. {available}"
         ),
     )
 }

@@ -205,6 +205,7 @@ impl Context<'_> {
             // A slice would keep all of the child's variables in memory, where no limit counts them.
             entries.iter_mut().for_each(|(_, value)| *value = Bytes::copy_from_slice(value));
         }
+        self.set_error_variables(&current, &mut entries);
         if current.element().outputs.is_empty() {
             self.propagate(&current, entries);
         } else {

@@ -114,10 +114,10 @@ impl Context<'_> {
                     key,
                     job_key,
                     code: code.clone(),
-                    message,
+                    message: message.clone(),
                     variables: variables.clone(),
                 };
-                self.throw_error(key, &code, variables)
+                self.throw_error(key, &code, &message, variables)
                     .map_err(|problem| problem.retry_with(retry))?
             }
         }

@@ -63,10 +63,10 @@ impl Context<'_> {
     fn throw_error_of(&mut self, current: &Current, code: &Value) -> Outcome {
         let code = self.thrown_code(current, code, "error")?;
         if let Err(known) = self.find_catch(current.key, Thrown::Error(&code))? {
-            return Err(unhandled(&code, &known));
+            return Err(unhandled(&code, "", &known));
         }
         self.write(current, ProcessInstanceIntent::ElementActivated);
-        self.throw_error(current.key, &code, Bytes::new())
+        self.throw_error(current.key, &code, "", Bytes::new())
     }
 
     /// Throws an escalation. The element continues, caught or not, unless the catch event is interrupting.

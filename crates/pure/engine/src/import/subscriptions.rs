@@ -174,7 +174,7 @@ impl Installer<'_, '_> {
         let id = open.event.id;
         if open.given.is_none() {
             self.note_derived("subscription", id);
-            let holds = || self.context.feel().boolean(&event.condition, current.key) == Ok(true);
+            let holds = || self.context.feel().holds(&event.condition, current.key);
             if open.event.interrupting && holds() {
                 self.warnings.insert(format!(
                     "the condition of '{id}' holds, but it fires only at the next change of its variables"

@@ -6,12 +6,13 @@ use std::cell::Cell;
 use skep_bpmn::model::{Binding, Value as ModelValue};
 use skep_feel::{Dialect, Environment, Evaluation, Expression, List, Value, Variables, Warning};
 use skep_protocol::limits::NAME_BYTES_MAX;
-use skep_protocol::{ErrorType, FeatureLevel, Key, PartitionId};
+use skep_protocol::{ErrorType, Feature, FeatureLevel, Key, PartitionId};
 
 use super::explain;
 use super::expression::{Evaluating, ScopeVariables, Site, evaluate};
 use super::problem::{Outcome, Problem};
 use super::secrets::evaluate_in_scope;
+use super::warnings::PendingWarnings;
 use crate::state::State;
 
 /// The FEEL evaluator of one command.
@@ -24,6 +25,7 @@ pub(crate) struct Feel<'c> {
     pub(crate) evaluations: &'c Cell<u64>,
     /// The steps of all of them.
     pub(crate) work: &'c Cell<u64>,
+    pub(crate) warnings: &'c PendingWarnings,
 }
 
 /// The result of an expression, with the details that an incident message needs.
@@ -46,6 +48,14 @@ impl<'c> Feel<'c> {
         Evaluating::new(environment, self.work)
     }
 
+    /// Keeps the warnings of an evaluation that has raised no incident with its element instance.
+    #[inline]
+    pub(crate) fn report(&self, expression: &Expression, warnings: &[Warning], scope_key: Key) {
+        if !warnings.is_empty() && self.feature_level >= Feature::EXPRESSION_WARNINGS.level {
+            self.warnings.add(self.state, scope_key, expression, warnings);
+        }
+    }
+
     /// Evaluates an expression over the variables of a scope.
     pub(crate) fn evaluate(
         &self,
@@ -57,18 +67,34 @@ impl<'c> Feel<'c> {
             return Ok(value.clone());
         }
         let variables = ScopeVariables::new(self.state, scope_key);
-        Ok(evaluate_in_scope(expression, &variables, &self.environment(), error_type)?.value)
+        let evaluation =
+            evaluate_in_scope(expression, &variables, &self.environment(), error_type)?;
+        self.report(expression, &evaluation.warnings, scope_key);
+        Ok(evaluation.value)
     }
 
-    fn evaluate_with_warnings<'a>(
+    /// Evaluates an expression and converts its result.
+    fn evaluate_as<T>(
         &self,
-        expression: &'a Expression,
+        expression: &Expression,
         scope_key: Key,
-    ) -> Outcome<Evaluated<'a>> {
-        self.evaluate_with_warnings_at(expression, scope_key.into(), self.now_ms)
+        convert: impl FnOnce(&Evaluated<'_>) -> Outcome<T>,
+    ) -> Outcome<T> {
+        self.convert(&self.evaluate_at(expression, scope_key.into(), self.now_ms)?, convert)
     }
 
-    fn evaluate_with_warnings_at<'a>(
+    /// The warnings go to the element instance, unless the conversion fails: then its incident has them.
+    fn convert<T>(
+        &self,
+        evaluated: &Evaluated<'_>,
+        convert: impl FnOnce(&Evaluated<'_>) -> Outcome<T>,
+    ) -> Outcome<T> {
+        let converted = convert(evaluated)?;
+        self.report(evaluated.expression, &evaluated.warnings, evaluated.scope_key);
+        Ok(converted)
+    }
+
+    fn evaluate_at<'a>(
         &self,
         expression: &'a Expression,
         Site { scope_key, tenant_id }: Site<'_>,
@@ -104,11 +130,10 @@ impl<'c> Feel<'c> {
         match value {
             ModelValue::Static(text) => Ok(String::from(&**text)),
             ModelValue::Expression(expression) => {
-                let evaluated = self.evaluate_with_warnings(expression, scope_key)?;
-                match &evaluated.value {
-                    Value::String(text) => self.name(&evaluated, text),
-                    _ => Err(self.wrong_type(&evaluated, "STRING")),
-                }
+                self.evaluate_as(expression, scope_key, |evaluated| match &evaluated.value {
+                    Value::String(text) => self.name(evaluated, text),
+                    _ => Err(self.wrong_type(evaluated, "STRING")),
+                })
             }
         }
     }
@@ -122,21 +147,20 @@ impl<'c> Feel<'c> {
         let expression =
             binding.tag_expression().filter(|_| self.feature_level >= FeatureLevel::V3);
         let Some(expression) = expression else { return Ok(Cow::Borrowed(binding)) };
-        let evaluated = self.evaluate_with_warnings(&expression, scope_key)?;
-        match &evaluated.value {
+        self.evaluate_as(&expression, scope_key, |evaluated| match &evaluated.value {
             // An empty tag would select the versions that have none.
             Value::String(tag) if !tag.trim().is_empty() => {
-                Ok(Cow::Owned(Binding::VersionTag(self.name(&evaluated, tag)?.into())))
+                Ok(Cow::Owned(Binding::VersionTag(self.name(evaluated, tag)?.into())))
             }
             Value::String(_) => {
                 let lead = format!(
                     "Expected result of the expression '{}' to be a version tag, but it is blank.",
                     evaluated.expression.text()
                 );
-                Err(self.problem_of(&evaluated, &lead))
+                Err(self.problem_of(evaluated, &lead))
             }
-            _ => Err(self.wrong_type(&evaluated, "STRING")),
-        }
+            _ => Err(self.wrong_type(evaluated, "STRING")),
+        })
     }
 
     /// An assignee or a business id; empty for none. Null means none, unless it comes with a warning, as that of a
@@ -151,12 +175,11 @@ impl<'c> Feel<'c> {
             Some(ModelValue::Static(text)) => return Ok(text.to_string()),
             Some(ModelValue::Expression(expression)) => expression,
         };
-        let evaluated = self.evaluate_with_warnings(expression, scope_key)?;
-        match &evaluated.value {
-            Value::String(text) => self.name(&evaluated, text),
+        self.evaluate_as(expression, scope_key, |evaluated| match &evaluated.value {
+            Value::String(text) => self.name(evaluated, text),
             Value::Null if evaluated.warnings.is_empty() => Ok(String::new()),
-            _ => Err(self.wrong_type(&evaluated, "STRING")),
-        }
+            _ => Err(self.wrong_type(evaluated, "STRING")),
+        })
     }
 
     /// A text that becomes a key of the state: what is sent has the same limit, static texts of a model too.
@@ -184,27 +207,36 @@ impl<'c> Feel<'c> {
                 .at_scope(scope_key)
             }),
             ModelValue::Expression(expression) => {
-                let evaluated = self.evaluate_with_warnings(expression, scope_key)?;
-                match &evaluated.value {
+                self.evaluate_as(expression, scope_key, |evaluated| match &evaluated.value {
                     Value::Number(number) => {
-                        number.to_i64().ok_or_else(|| self.wrong_type(&evaluated, "INTEGER"))
+                        number.to_i64().ok_or_else(|| self.wrong_type(evaluated, "INTEGER"))
                     }
-                    _ => Err(self.wrong_type(&evaluated, "NUMBER")),
-                }
+                    _ => Err(self.wrong_type(evaluated, "NUMBER")),
+                })
             }
         }
     }
 
     /// An expression that must give a boolean.
     pub(crate) fn boolean(&self, expression: &Expression, scope_key: Key) -> Outcome<bool> {
-        let evaluated = self.evaluate_with_warnings(expression, scope_key)?;
+        self.evaluate_as(expression, scope_key, |evaluated| self.as_boolean(evaluated))
+    }
+
+    fn as_boolean(&self, evaluated: &Evaluated<'_>) -> Outcome<bool> {
         match evaluated.value {
             Value::Boolean(boolean) => Ok(boolean),
-            _ => Err(self.wrong_type(&evaluated, "BOOLEAN")),
+            _ => Err(self.wrong_type(evaluated, "BOOLEAN")),
         }
     }
 
-    /// The same over variables that are not only those of a scope.
+    /// Whether the condition of a conditional event is true. Its warnings are dropped, because it normally waits for a
+    /// variable that does not exist yet.
+    pub(crate) fn holds(&self, condition: &Expression, scope_key: Key) -> bool {
+        let evaluated = self.evaluate_at(condition, scope_key.into(), self.now_ms);
+        evaluated.is_ok_and(|it| matches!(it.value, Value::Boolean(true)))
+    }
+
+    /// [`Self::boolean`] over variables that are not only those of a scope.
     pub(crate) fn boolean_over(
         &self,
         expression: &Expression,
@@ -214,22 +246,17 @@ impl<'c> Feel<'c> {
         let error_type = ErrorType::ExtractValueError;
         let Evaluation { value, warnings } =
             evaluate(expression, variables, &self.environment(), error_type)?;
-        match value {
-            Value::Boolean(boolean) => Ok(boolean),
-            value => {
-                let evaluated = Evaluated { expression, value, warnings, scope_key };
-                Err(self.wrong_type(&evaluated, "BOOLEAN"))
-            }
-        }
+        self.convert(&Evaluated { expression, value, warnings, scope_key }, |it| {
+            self.as_boolean(it)
+        })
     }
 
     /// An expression that must give a list.
     pub(crate) fn list(&self, expression: &Expression, scope_key: Key) -> Outcome<List> {
-        let evaluated = self.evaluate_with_warnings(expression, scope_key)?;
-        match &evaluated.value {
+        self.evaluate_as(expression, scope_key, |evaluated| match &evaluated.value {
             Value::List(list) => Ok(list.clone()),
-            _ => Err(self.wrong_type(&evaluated, "ARRAY")),
-        }
+            _ => Err(self.wrong_type(evaluated, "ARRAY")),
+        })
     }
 
     /// A correlation key: text, or a number truncated to an integer.
@@ -238,22 +265,21 @@ impl<'c> Feel<'c> {
         expression: &Expression,
         scope_key: Key,
     ) -> Outcome<String> {
-        let evaluated = self.evaluate_with_warnings(expression, scope_key)?;
-        match &evaluated.value {
-            Value::String(text) => self.name(&evaluated, text),
+        self.evaluate_as(expression, scope_key, |evaluated| match &evaluated.value {
+            Value::String(text) => self.name(evaluated, text),
             Value::Number(number) => number
                 .truncate_to_i64()
                 .map(|integer| integer.to_string())
-                .ok_or_else(|| self.wrong_type(&evaluated, "STRING or NUMBER")),
+                .ok_or_else(|| self.wrong_type(evaluated, "STRING or NUMBER")),
             other => {
                 let lead = format!(
                     "Failed to extract the correlation key for '{}': The value must be either a string or a number, but was '{}'.",
                     expression.text(),
                     other.type_name().to_uppercase(),
                 );
-                Err(self.problem_of(&evaluated, &lead))
+                Err(self.problem_of(evaluated, &lead))
             }
-        }
+        })
     }
 
     /// An attribute that must give a list of strings; static text is a comma list.
@@ -266,18 +292,19 @@ impl<'c> Feel<'c> {
                 .map(str::to_owned)
                 .collect()),
             ModelValue::Expression(expression) => {
-                let evaluated = self.evaluate_with_warnings(expression, scope_key)?;
-                let list = match &evaluated.value {
-                    Value::List(list) => list
-                        .iter()
-                        .map(|item| match item {
-                            Value::String(text) => Some(text.to_string()),
-                            _ => None,
-                        })
-                        .collect::<Option<Vec<_>>>(),
-                    _ => None,
-                };
-                list.ok_or_else(|| self.wrong_type(&evaluated, "ARRAY of STRING"))
+                self.evaluate_as(expression, scope_key, |evaluated| {
+                    let list = match &evaluated.value {
+                        Value::List(list) => list
+                            .iter()
+                            .map(|item| match item {
+                                Value::String(text) => Some(text.to_string()),
+                                _ => None,
+                            })
+                            .collect::<Option<Vec<_>>>(),
+                        _ => None,
+                    };
+                    list.ok_or_else(|| self.wrong_type(evaluated, "ARRAY of STRING"))
+                })
             }
         }
     }
@@ -294,8 +321,8 @@ impl<'c> Feel<'c> {
             ModelValue::Static(text) => return Ok(text.to_string()),
             ModelValue::Expression(expression) => expression,
         };
-        let evaluated = self.evaluate_with_warnings_at(expression, site, now_ms)?;
-        match &evaluated.value {
+        let evaluated = self.evaluate_at(expression, site, now_ms)?;
+        self.convert(&evaluated, |evaluated| match &evaluated.value {
             Value::String(text) => Ok(text.to_string()),
             Value::Date(_)
             | Value::DateTime(_)
@@ -303,8 +330,8 @@ impl<'c> Feel<'c> {
             | Value::YearsMonthsDuration(_) => {
                 Ok(evaluated.value.shown_in(Dialect::Dmn).to_string())
             }
-            _ => Err(self.wrong_type(&evaluated, "STRING, DATE_TIME or DURATION")),
-        }
+            _ => Err(self.wrong_type(evaluated, "STRING, DATE_TIME or DURATION")),
+        })
     }
 
     /// A due date of a user task, as clients read it.

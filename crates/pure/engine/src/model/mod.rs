@@ -15,3 +15,4 @@ pub(crate) mod problem;
 pub(crate) mod secrets;
 pub(crate) mod start_events;
 pub(crate) mod types;
+pub(crate) mod warnings;

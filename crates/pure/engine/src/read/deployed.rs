@@ -25,7 +25,7 @@ pub(super) fn latest_form(lookup: &mut Lookup<'_>, id: &FormId) -> FormRecord {
 }
 
 pub(super) fn form(lookup: &mut Lookup<'_>, key: &Key) -> FormRecord {
-    let form = lookup.state.forms.get(key);
+    let form = lookup.state.read_form(*key, FormRecord::clone);
     form.filter(|it| lookup.permits(READ_RESOURCE, &it.tenant_id, &it.form_id)).unwrap_or_default()
 }
 

@@ -49,6 +49,7 @@ pub(crate) fn next_deployment(
             checksum: form.checksum.clone(),
             duplicate: false,
             version_tag: form.version_tag.clone(),
+            deployment_key: form.deployment_key,
         });
     }
     for other in others.iter().filter(|one| one.deployment_key == deployment_key) {
@@ -63,6 +64,7 @@ pub(crate) fn next_deployment(
             checksum: other.checksum.clone(),
             duplicate: false,
             version_tag: other.version_tag.clone(),
+            deployment_key: other.deployment_key,
         });
     }
     (last != NO_KEY).then_some((deployment, last))
@@ -102,6 +104,7 @@ fn add_process(state: &State, deployment: &mut DeploymentRecord, process: &Proce
         checksum: process.checksum.clone(),
         duplicate: false,
         version_tag: process.version_tag.clone(),
+        deployment_key: process.deployment_key,
         agent_definitions: process.agent_definitions.clone(),
         hold: state.definition_holds.get(&process.process_definition_key).map(Box::new),
     });
@@ -145,6 +148,7 @@ pub(crate) fn decision_metadata(
             decision_requirements_key: decision.decision_requirements_key,
             duplicate,
             version_tag: decision.version_tag,
+            deployment_key: decision.deployment_key,
         })
         .collect()
 }

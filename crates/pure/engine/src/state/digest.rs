@@ -108,6 +108,7 @@ impl State {
             last_retention: sequence;
         }
         keys! { definition_drains definition_holds imported_messages job_pool_values }
+        keys! { retained_forms trace_contexts }
         digest
     }
 }

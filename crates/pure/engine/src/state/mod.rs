@@ -536,6 +536,10 @@ tables! {
     127 job_pool_values: Key => job_limits::PoolValue,
     /// One row after the first update of the retention.
     128 last_retention: u8 => skep_protocol::RetentionRecord,
+    /// Deleted forms, which tasks may still refer to.
+    129 retained_forms: Key => FormRecord,
+    /// Root process instance to the trace of the request that created it.
+    130 trace_contexts: Key => skep_protocol::TraceContext,
     /// One row after the first purge. Not in the meta bytes: an earlier release would drop it there.
     90 last_purge: u8 => LastPurge,
 }

@@ -106,7 +106,7 @@ pub(crate) fn read<T>(
             .processes
             .read(&key, |it| of_tenant(&it.tenant_id))
             .or_else(|| state.decision_requirements.read(&key, |it| of_tenant(&it.tenant_id)))
-            .or_else(|| state.forms.read(&key, |it| of_tenant(&it.tenant_id)))
+            .or_else(|| state.read_form(key, |it| of_tenant(&it.tenant_id)))
             .or_else(|| state.resources.read(&key, |it| of_tenant(&it.tenant_id))),
         _ => None,
     }

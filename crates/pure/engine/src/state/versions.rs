@@ -52,6 +52,11 @@ impl State {
         self.forms.get(&self.bound_version(DefinitionKind::Form, id, &Binding::Latest, NO_KEY)?)
     }
 
+    /// Reads a form by its key, deployed or retained.
+    pub(crate) fn read_form<T>(&self, key: Key, read: impl Fn(&FormRecord) -> T) -> Option<T> {
+        self.forms.read(&key, &read).or_else(|| self.retained_forms.read(&key, &read))
+    }
+
     /// The latest version of another file.
     pub(crate) fn latest_resource(&self, id: &TenantName) -> Option<DeployedResourceRecord> {
         let key = self.bound_version(DefinitionKind::Resource, id, &Binding::Latest, NO_KEY)?;

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `deploy ID [as=NAME] [tag=T]`, `deploy-everywhere ...` | deploys the model in the indented lines below it (`model.rs`, or `dmn.rs` for `deploy ID.dmn`); `resource ID` begins another file; `from=PATH` takes one of the repository |
 //! | `evaluate DECISION {JSON} [version=] [partition=]` | evaluates a decision |
-//! | `create ID {JSON} [version=] [tag=] [await] [fetch=a,b] [ref=] [business=] [tags=a,b] [partition=]` | creates an instance |
+//! | `create ID {JSON} [version=] [tag=] [await] [fetch=a,b] [ref=] [business=] [tags=a,b] [trace=] [partition=]` | creates an instance |
 //! | `activate TYPE [worker=] [max=] [timeout=] [fetch=] [bytes=] [partition=]` | hands jobs to a worker |
 //! | `complete JOB {JSON}`, `fail JOB retries= [message=] [backoff=] {JSON}`, `throw-error JOB code= {JSON}` | what workers answer |
 //! | `update JOB [retries=] [timeout=] [priority=]`, `yield JOB [message=]` | changes a job, gives it back |
@@ -524,6 +524,10 @@ fn creation(world: &World, arguments: &Arguments<'_>) -> Payload {
         tags: arguments.list("tags"),
         business_id: arguments.text("business"),
         version_tag: arguments.text("tag"),
+        trace_context: arguments.get("trace").map(|traceparent| {
+            let (traceparent, tracestate) = (traceparent.to_owned(), arguments.text("tracestate"));
+            Box::new(TraceContext { traceparent, tracestate })
+        }),
         ..ProcessInstanceCreationRecord::default()
     };
     let intent = if arguments.has("await") {

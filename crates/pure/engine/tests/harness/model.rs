@@ -197,6 +197,7 @@ fn write_process(process: &Process, globals: &mut Globals) -> String {
     };
     let extensions = extension("tag", "versionTag value")
         + &extension("priority", "jobPriorityDefinition priority")
+        + &properties(&process.attributes)
         + &listeners(&process.attributes, "executionListeners", "executionListener", &["cancel"]);
     let tag = match extensions.as_str() {
         "" => String::new(),
@@ -408,12 +409,22 @@ fn extensions(node: &Node) -> String {
     if out.is_empty() { out } else { format!("<extensionElements>{out}</extensionElements>") }
 }
 
+/// `property(name=value)`.
+fn properties(attributes: &[Word]) -> String {
+    let given = attributes.iter().filter(|word| word.name == "property");
+    let pairs = given.filter_map(|word| word.value.as_deref()?[1..].split_once('='));
+    let all: String = pairs
+        .map(|(name, value)| format!(r#"<z:property name="{name}" value="{value}"/>"#))
+        .collect();
+    if all.is_empty() { all } else { format!("<z:properties>{all}</z:properties>") }
+}
+
 fn headers_and_mappings(attributes: &[Word]) -> String {
     let pairs = |name: &str| -> Vec<(String, String)> {
         let of_name = attributes.iter().filter(|word| word.name == name);
         of_name.filter_map(|word| word.value.as_deref()).map(|text| pair(&text[1..])).collect()
     };
-    let mut out = String::new();
+    let mut out = properties(attributes);
     let headers: String = pairs("header")
         .iter()
         .map(|(key, value)| {

@@ -282,6 +282,13 @@ fn describe(names: &Names, record: &Record) -> (String, String) {
             };
             (named(), tail)
         }
+        Payload::ExpressionWarning(_, value) => {
+            let warnings = value.warnings.iter();
+            (
+                named(),
+                warnings.map(|it| format!(" \"{}\" in `{}`", it.message, it.expression)).collect(),
+            )
+        }
         Payload::Escalation(_, value) => {
             let caught = optional("caught-by", &value.catch_element_id);
             (value.escalation_code.clone(), format!(" from {}{caught}", value.throw_element_id))
@@ -512,6 +519,9 @@ pub(crate) fn answer(names: &Names, response: &Response, now_ms: i64) -> Vec<Str
                     };
                     let tags = optional("tags", &record.tags.join(","))
                         + &optional("business", &record.business_id);
+                    let trace = record.headers.iter().filter(|it| it.key.starts_with("trace"));
+                    let tags =
+                        tags + &String::from_iter(trace.map(|it| optional(&it.key, &it.value)));
                     let secrets =
                         record.secrets.as_deref().map(super::agents::secrets).unwrap_or_default();
                     format!(

@@ -40,6 +40,8 @@ crate::records! {
         pub target: Option<ActivateInstruction> = 2,
         /// The target is in the same scopes as the source, as far as both have them in common.
         pub infers_ancestor: bool = 3,
+        "sourceElementId" => Field::Text(self.source.as_ref().map_or("", |it| &it.element_id)),
+        "targetElementId" => Field::Text(self.target.as_ref().map_or("", |it| &it.element_id)),
     }
 
     /// Intents of PROCESS_INSTANCE_BUSINESS_ID.

@@ -24,6 +24,9 @@ crate::records! {
         pub decision_requirements_key: Key = 6,
         /// It is a duplicate of a deployed version.
         pub duplicate: bool = 7,
+        /// The deployment that created it; for a duplicate an earlier one.
+        pub deployment_key: Key = 9,
+        "tenantId" => Field::RecordTenant,
     }
 
     /// A decision requirements graph that a deployment has created, or found to be a duplicate.
@@ -44,6 +47,7 @@ crate::records! {
         pub checksum: Bytes = 7,
         /// It is a duplicate of a deployed version.
         pub duplicate: bool = 8,
+        "tenantId" => Field::RecordTenant,
         /// Names of the files of the deployment that it imports, those that others import first.
         pub imported_resource_names: Vec<String> = 9 [internal],
     }
@@ -183,6 +187,8 @@ crate::records! {
         pub evaluated_inputs: Vec<EvaluatedInputRecord> = 7,
         /// Rules of a decision table that matched.
         pub matched_rules: Vec<MatchedRuleRecord> = 8,
+        "decisionEvaluationInstanceKey" => Field::ItemKey,
+        "tenantId" => Field::RecordTenant,
         /// Warnings of the evaluation.
         pub warnings: Vec<EvaluationWarningRecord> = 9 [internal],
     }

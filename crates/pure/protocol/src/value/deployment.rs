@@ -34,6 +34,9 @@ crate::records! {
         pub checksum: Bytes = 5,
         /// It is a duplicate of a deployed version.
         pub duplicate: bool = 6,
+        /// The deployment that created it; for a duplicate an earlier one.
+        pub deployment_key: Key = 10,
+        "tenantId" => Field::RecordTenant,
         /// The agents of a new version.
         pub agent_definitions: Vec<AgentDefinitionRecord> = 8 [internal],
         /// Its start events wait for the resumption of an import. A duplicate has this only if its hold changes.

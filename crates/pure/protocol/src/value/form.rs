@@ -30,6 +30,8 @@ crate::records! {
         pub deployment_key: Key = 8,
         /// Tenant; empty means the default one.
         pub tenant_id: String = 9 [tenant],
+        /// DELETED: it stays readable by its key, for the tasks that have it.
+        pub is_retained: bool = 10 [internal],
     }
 
     /// A form that a deployment has created, or found to be a duplicate.
@@ -48,6 +50,9 @@ crate::records! {
         pub checksum: Bytes = 5,
         /// It is a duplicate of a deployed version.
         pub duplicate: bool = 6,
+        /// The deployment that created it; for a duplicate an earlier one.
+        pub deployment_key: Key = 8,
+        "tenantId" => Field::RecordTenant,
     }
 
     /// Intents of RESOURCE: deployed files that are neither process, decision nor form.
@@ -92,5 +97,8 @@ crate::records! {
         pub checksum: Bytes = 5,
         /// It is a duplicate of a deployed version.
         pub duplicate: bool = 6,
+        /// The deployment that created it; for a duplicate an earlier one.
+        pub deployment_key: Key = 8,
+        "tenantId" => Field::RecordTenant,
     }
 }

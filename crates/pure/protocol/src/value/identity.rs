@@ -279,6 +279,14 @@ impl<const TYPE: i32> Fields for IdentityValue<TYPE> {
             see("resourcePropertyName", Field::Text(&it.resource_property_name));
             return see("permissionTypes", Field::Texts(&it.permission_types));
         }
+        let key_field = match entity_type {
+            EntityType::User => "userKey",
+            EntityType::Group => "groupKey",
+            EntityType::Role => "roleKey",
+            EntityType::Tenant => "tenantKey",
+            _ => "mappingRuleKey",
+        };
+        see(key_field, Field::Key(it.key));
         see(entity_type.id_field(), Field::Text(&it.id));
         see("name", Field::Text(&it.name));
         match entity_type {

@@ -45,6 +45,7 @@ crate::records! {
 
     /// The result of a listener job or an ad-hoc sub-process job, besides variables.
     pub struct JobResultRecord {
+        "type" => Field::Text(self.type_name()),
         /// The change of the user task does not happen.
         pub denied: bool = 1,
         /// The reason of the denial.
@@ -151,6 +152,10 @@ crate::records! {
         pub secrets: Option<Box<SecretReferenceRecord>> = 31 [internal],
         /// COMPLETE: it is rejected unless this holds.
         pub precondition: Option<Box<Precondition>> = 32 [internal, requires = EXPECTED_VARIABLES],
+        /// Its timeouts since a worker last responded; counted only if a header limits them.
+        pub timeouts: u32 = 33 [internal],
+        /// Its failures since its last incident; counted only if a header lets the backoff grow.
+        pub failures: u32 = 34 [internal],
     }
 
     /// Intents of JOB_BATCH.
@@ -190,6 +195,15 @@ crate::records! {
         pub with_lease: bool = 11 [internal],
         /// ACTIVATED: distinguishes this lease from all others on the same jobs. 0 below feature level 4.
         pub lease_id: Key = 13 [internal],
+    }
+}
+
+impl JobResultRecord {
+    fn type_name(&self) -> &'static str {
+        let is_ad_hoc = !self.activate_elements.is_empty()
+            || self.completion_condition_fulfilled
+            || self.cancel_remaining_instances;
+        if is_ad_hoc { "AD_HOC_SUB_PROCESS" } else { "USER_TASK" }
     }
 }
 

@@ -37,6 +37,7 @@ mod signal;
 mod timer;
 mod user_task;
 mod variable;
+mod warning;
 
 use prost::Message;
 
@@ -74,6 +75,7 @@ pub use signal::*;
 pub use timer::*;
 pub use user_task::*;
 pub use variable::*;
+pub use warning::*;
 
 // Number, variant, exported name, whether a value is owned by one tenant or shared, intents, value.
 crate::payload::payloads! {
@@ -134,6 +136,7 @@ crate::payload::payloads! {
     219 DefinitionHold "DEFINITION_HOLD" owned DefinitionHoldIntent DefinitionHoldRecord,
     220 MessageImport "MESSAGE_IMPORT" owned MessageImportIntent Box<MessageImportRecord>,
     221 Retention "RETENTION" shared RetentionIntent RetentionRecord,
+    222 ExpressionWarning "EXPRESSION_WARNING" owned ExpressionWarningIntent ExpressionWarningRecord,
     230 JobPermit "JOB_PERMIT" owned JobPermitIntent JobPermitRecord,
     240 SecretReference "SECRET_REFERENCE" owned SecretReferenceIntent SecretReferenceRecord,
     241 AgentDefinition "AGENT_DEFINITION" owned AgentDefinitionIntent AgentDefinitionRecord,

@@ -132,7 +132,9 @@ crate::records! {
         pub fetch_variables: Vec<String> = 7,
         /// Elements after which the instance is terminated, to test a part of a process.
         pub terminate_after_element_ids: Vec<String> = 13 [hidden],
-        "runtimeInstructions" => Field::Each("afterElementId", &self.terminate_after_element_ids),
+        "runtimeInstructions" => {
+            Field::EachOfType("TERMINATE_PROCESS_INSTANCE", "afterElementId", &self.terminate_after_element_ids)
+        },
         /// Tags.
         pub tags: Vec<String> = 8,
         /// Business id, empty when none.
@@ -146,6 +148,16 @@ crate::records! {
         pub awaited_as: u64 = 12 [internal],
         /// Selects the latest version of the process id with this tag, in place of `version`.
         pub version_tag: String = 14 [internal, requires = CREATION_BY_VERSION_TAG],
+        /// The trace of the request. CREATED has it only if the process passes it on to its jobs.
+        pub trace_context: Option<Box<TraceContext>> = 15 [internal],
+    }
+
+    /// The headers of W3C Trace Context.
+    pub struct TraceContext {
+        /// The trace id, the parent span and the flags.
+        pub traceparent: String = 1,
+        /// Vendor data; may be empty.
+        pub tracestate: String = 2,
     }
 
     /// Intents of PROCESS_INSTANCE_RESULT.

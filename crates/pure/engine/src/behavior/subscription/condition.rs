@@ -49,7 +49,7 @@ impl Context<'_> {
     }
 
     pub(super) fn holds(&self, event: &ConditionalEvent, scope_key: Key) -> bool {
-        self.feel().boolean(&event.condition, scope_key) == Ok(true)
+        self.feel().holds(&event.condition, scope_key)
     }
 
     pub(super) fn open_conditions(&mut self, current: &Current, waits: Vec<Wait>) {

@@ -125,7 +125,7 @@ impl Check<'_, '_> {
             | Payload::CompensationSubscription(..) | Payload::ConditionalEvaluation(..) | Payload::BusinessIdClaim(..)
             | Payload::ConditionalSubscription(..) | Payload::Decision(..) | Payload::DecisionEvaluation(..)
             | Payload::DecisionRequirements(..) | Payload::Deployment(..) | Payload::Error(..)
-            | Payload::Escalation(..) | Payload::Form(..) | Payload::IdentitySetup(..)
+            | Payload::Escalation(..) | Payload::ExpressionWarning(..) | Payload::Form(..) | Payload::IdentitySetup(..)
             | Payload::IdentityIndex(..) | Payload::AgentDefinition(..) | Payload::AgentHistory(..) | Payload::SecretReference(..)
             | Payload::Job(..) | Payload::JobBatch(..) | Payload::Message(..) | Payload::MessageBatch(..)
             | Payload::MessageCorrelation(..) | Payload::MessageStartEventSubscription(..)

@@ -132,7 +132,7 @@ impl Check<'_, '_> {
             ),
             (
                 permission!(Resource: DeleteForm),
-                state.forms.read(&key, |it| Owner::new(&it.tenant_id, &it.form_id)),
+                state.read_form(key, |it| Owner::new(&it.tenant_id, &it.form_id)),
             ),
         ];
         let (permission, owner) =

@@ -52,7 +52,7 @@ pub(super) fn create(
         None => Ok(versions::assign(context, &value.tenant_id, &resources)),
     };
     let record = match assigned {
-        Ok(assigned) => DeploymentRecord { deployment_key, ..assigned },
+        Ok(assigned) => versions::with_key(assigned, deployment_key),
         Err(rejection) => {
             context.take_back(effects);
             context.begin(command);
@@ -170,6 +170,7 @@ fn receive_files(context: &mut Context<'_>, value: &DeploymentRecord) {
             continue;
         }
         let record = FormRecord {
+            is_retained: false,
             form_id: metadata.form_id.clone(),
             version: metadata.version,
             version_tag: metadata.version_tag.clone(),

@@ -9,7 +9,7 @@ use skep_bpmn::model::{AgentKind, Binding};
 use skep_protocol::{
     AgentDefinitionRecord, AgentType, DecisionMetadata, DecisionRequirementsMetadata,
     DecisionRequirementsRecord, DeployedResourceRecord, DeploymentRecord, FormMetadata, FormRecord,
-    Key, ProcessMetadata, ProcessRecord, ResourceMetadata, ResourceRecord, fnv,
+    Key, NO_KEY, ProcessMetadata, ProcessRecord, ResourceMetadata, ResourceRecord, fnv,
 };
 
 use super::graphs::Graph;
@@ -91,6 +91,7 @@ pub(super) fn metadata(
         add_graph(context, tenant_id, graph, known, &mut record);
     }
     for (form, known) in resources.forms.iter().zip(forms) {
+        let deployment_key = known.as_ref().map_or(NO_KEY, |it| it.deployment_key);
         let known = known.map(|known| (known.version, known.form_key));
         let duplicate = known.is_some();
         let id = TenantName::new(tenant_id, &form.id);
@@ -104,9 +105,11 @@ pub(super) fn metadata(
             checksum: checksum(&form.resource.content),
             duplicate,
             version_tag: form.version_tag.clone(),
+            deployment_key,
         });
     }
     for (other, known) in resources.others.iter().zip(others) {
+        let deployment_key = known.as_ref().map_or(NO_KEY, |it| it.deployment_key);
         let known = known.map(|known| (known.version, known.resource_key));
         let duplicate = known.is_some();
         let id = TenantName::new(tenant_id, &other.id);
@@ -120,9 +123,20 @@ pub(super) fn metadata(
             checksum: checksum(&other.resource.content),
             duplicate,
             version_tag: other.version_tag.clone(),
+            deployment_key,
         });
     }
     record
+}
+
+/// Sets the key of a deployment, also in its new definitions.
+pub(super) fn with_key(mut record: DeploymentRecord, deployment_key: Key) -> DeploymentRecord {
+    let keys = (record.processes.iter_mut().map(|it| (it.duplicate, &mut it.deployment_key)))
+        .chain(record.decisions.iter_mut().map(|it| (it.duplicate, &mut it.deployment_key)))
+        .chain(record.forms.iter_mut().map(|it| (it.duplicate, &mut it.deployment_key)))
+        .chain(record.other_resources.iter_mut().map(|it| (it.duplicate, &mut it.deployment_key)));
+    keys.filter(|(is_duplicate, _)| !is_duplicate).for_each(|(_, key)| *key = deployment_key);
+    DeploymentRecord { deployment_key, ..record }
 }
 
 /// Whether bindings to an earlier deployment give the contents of these resources.
@@ -168,6 +182,7 @@ fn process_metadata(
     process: &Process,
     known: Option<ProcessRecord>,
 ) -> ProcessMetadata {
+    let deployment_key = known.as_ref().map_or(NO_KEY, |it| it.deployment_key);
     let duplicate = known.is_some();
     let (version, process_definition_key) = match known {
         Some(known) => (known.version, known.process_definition_key),
@@ -205,6 +220,7 @@ fn process_metadata(
         duplicate,
         version_tag: process.version_tag.to_string(),
         hold: None,
+        deployment_key,
     }
 }
 
@@ -287,6 +303,7 @@ fn new_decisions(
             decision_requirements_key: requirements_key,
             duplicate: false,
             version_tag: decision.version_tag.to_string(),
+            deployment_key: NO_KEY,
         });
     }
     decisions

@@ -90,7 +90,12 @@ fn properties(fields: &dyn Fields) -> Map<String, Value> {
 /// What a field is; none when its example does not say it, and it is not searched.
 fn property(name: &str, field: Field<'_>) -> Option<Value> {
     Some(match field {
-        Field::Text(_) | Field::Texts(_) | Field::Names(_) | Field::Value(_) => keyword(),
+        Field::Text(_)
+        | Field::Texts(_)
+        | Field::Names(_)
+        | Field::Value(_)
+        | Field::RecordTenant
+        | Field::ItemKey => keyword(),
         Field::Integer(_)
         | Field::Number(_)
         | Field::Key(_)
@@ -101,6 +106,9 @@ fn property(name: &str, field: Field<'_>) -> Option<Value> {
         | Field::CallPath(_) => json!({"type": "long"}),
         Field::Flag(_) => json!({"type": "boolean"}),
         Field::Each(inner, _) => json!({"properties": {inner: keyword()}}),
+        Field::EachOfType(_, inner, _) => {
+            json!({"properties": {"type": keyword(), inner: keyword()}})
+        }
         Field::Records(_) if SEARCHED_LISTS.contains(&name) => {
             json!({"type": "object", "dynamic": true})
         }

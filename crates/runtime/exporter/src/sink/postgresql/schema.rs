@@ -99,7 +99,9 @@ fn columns(example: &Payload) -> Vec<Column> {
     example.fields().visit(&mut |name, field| {
         let value = format!("record->'value'->>'{name}'");
         let (kind, source) = match field {
-            Field::Text(_) | Field::Value(_) => ("text", value),
+            Field::Text(_) | Field::Value(_) | Field::RecordTenant | Field::ItemKey => {
+                ("text", value)
+            }
             Field::Key(_) => ("bigint", format!("nullif(({value})::bigint, -1)")),
             Field::Integer(_) | Field::Number(_) => ("bigint", format!("({value})::bigint")),
             Field::Flag(_) => ("boolean", format!("({value})::boolean")),
@@ -108,6 +110,7 @@ fn columns(example: &Payload) -> Vec<Column> {
             | Field::Texts(_)
             | Field::Names(_)
             | Field::Each(..)
+            | Field::EachOfType(..)
             | Field::Headers(_)
             | Field::Keys(_)
             | Field::SmallNumbers(_)
