@@ -113,7 +113,7 @@ pub const AUDIT_STOP_TIMEOUT: Duration = Duration::from_secs(2);
 /// Evaluations in one dry run of a DMN file: enough to amortise parsing it, and few enough to respond within seconds.
 pub const DRY_RUN_CASES_MAX: usize = 1_000;
 
-/// FEEL steps of all evaluations in one dry run, which bounds its CPU time: ten times the budget of one evaluation.
+/// FEEL steps of all evaluations in one dry run, which bounds its CPU time: about the budget of one evaluation.
 pub const DRY_RUN_STEPS_MAX: u64 = 20_000_000;
 
 /// Bytes of the results of one dry run, which are held in memory until the response is written.

@@ -2,6 +2,7 @@
 
 use serde_json::value::RawValue;
 
+use crate::search::InstanceWarning;
 use crate::{Key, Object};
 
 requests! {
@@ -44,6 +45,9 @@ responses! {
         pub evaluated_inputs: I,
         pub decision_definition_key: Key,
         pub decision_evaluation_instance_key: String,
+        /// A Skep extension.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub warnings: Vec<InstanceWarning>,
     }
 
     pub struct MatchedRule {

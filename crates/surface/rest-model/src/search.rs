@@ -64,6 +64,17 @@ responses! {
         pub tenant_id: String,
         pub business_id: Option<String>,
         pub tags: Vec<String>,
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub warnings: Vec<InstanceWarning>,
+    }
+
+    /// A FEEL warning of an element, process or decision instance: an error that made a part of a result null.
+    pub struct InstanceWarning {
+        /// The BPMN or DMN element.
+        pub element_id: String,
+        /// The expression; of a long one, the part around the error.
+        pub expression: String,
+        pub message: String,
     }
 
     pub struct Variable {
@@ -97,6 +108,9 @@ responses! {
         pub element_instance_scope_key: Option<Key>,
         /// Not in the view.
         pub waits_for: Vec<Wait<'a>>,
+        /// Only in the view.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub warnings: Vec<InstanceWarning>,
     }
 
     /// An entry of `waitsFor`. Its type decides which fields it has.

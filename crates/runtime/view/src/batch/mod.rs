@@ -8,7 +8,7 @@ pub(crate) mod variables;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use skep_protocol::{DEFAULT_TENANT, Key, Payload, RetentionRecord};
+use skep_protocol::{DEFAULT_TENANT, ExpressionWarningRecord, Key, Payload, RetentionRecord};
 
 use self::changes::Touched;
 use self::counters::Counters;
@@ -79,6 +79,8 @@ pub(crate) struct Batch {
     /// In log order.
     pub(crate) agents: Vec<AgentEvent>,
     pub(crate) imported_keys: Rows<ImportedKey>,
+    /// Each with its element instance, in log order.
+    pub(crate) warnings: Vec<(Key, ExpressionWarningRecord)>,
     /// By process instance.
     pub(crate) late_business_ids: Rows<LateBusinessId>,
     /// Rows of an earlier batch to which an import gives their original start date.
@@ -173,6 +175,7 @@ impl Batch {
             + self.audit_log.len()
             + self.agents.len()
             + self.imported_keys.len()
+            + self.warnings.len()
             + self.late_business_ids.len()
             + self.deleted.len() * ROWS_PER_DELETION
             + self.deleted_evaluations.len()

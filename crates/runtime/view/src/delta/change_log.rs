@@ -203,6 +203,7 @@ fn other_keys(batch: &Batch) -> impl Iterator<Item = Key> {
     tables
         .copied()
         .chain(batch.batch_items.values().filter_map(|row| row.item))
+        .chain(batch.warnings.iter().map(|(key, _)| *key))
         .chain(batch.closed_starts.iter().map(|start| start.definition))
         .chain(batch.steps.commands.keys().map(|(instance, _)| *instance))
         .chain(agents)

@@ -116,6 +116,7 @@ const SECTIONS: &[Declared] = &[
     of_instance("agent_element", "agent"),
     of_instance("agent_history", "key"),
     of_instance("imported_key", "key"),
+    Declared { sink: WARNINGS, ..of_instance("element_warning", "key") },
     Declared { owner: Some("key"), ..table("late_business_id", "key") },
     Declared { sink: Sink::Upsert("ended IS NULL"), ..table("batch_operation", "key") },
     table("batch_item", "item"),
@@ -142,6 +143,9 @@ const SECTIONS: &[Declared] = &[
 ];
 
 const SUBSCRIPTION: Sink = Sink::Upsert("excluded.updated >= updated");
+
+/// The list only grows.
+const WARNINGS: Sink = Sink::Upsert("length(excluded.warnings) > length(warnings)");
 
 /// A section with the columns of one database.
 pub(super) struct Section {

@@ -13,6 +13,9 @@ const VARIABLES: &str = "\nVariables: ";
 const WARNINGS: &str = " The evaluation reported the following warnings:";
 const DECISION: &str = "Expected to evaluate decision '";
 const DECISION_DETAILS: [&str; 2] = ["; inputs: ", "; warnings: "];
+const UNCAUGHT: &str = "Expected to throw an error event with the code '";
+const ERROR_MESSAGE: &str = "' with message '";
+const NOT_CAUGHT: &str = "', but it was not caught.";
 
 /// Warnings that quote a name from the model, and no value.
 const NAME_WARNINGS: [&str; 2] = ["[NO_VARIABLE_FOUND]", "[NO_FUNCTION_FOUND]"];
@@ -22,6 +25,12 @@ const OUTCOME_WORDS: &str = "answered error exit failure fault got grpc http rea
 
 /// A message without the variable values that the engine puts into it.
 pub(crate) fn without_values(message: &str) -> Cow<'_, str> {
+    if message.starts_with(UNCAUGHT)
+        && let Some((code, rest)) = message.split_once(ERROR_MESSAGE)
+        && let Some((_, available)) = rest.rsplit_once(NOT_CAUGHT)
+    {
+        return format!("{code}{NOT_CAUGHT}{available}").into();
+    }
     let mut text = before(message, VARIABLES);
     if text.starts_with(DECISION) {
         text = DECISION_DETAILS.iter().fold(text, |text, marker| before(text, marker));
@@ -222,6 +231,12 @@ mod tests {
             assert_eq!(cause(expected), expected, "partitions merge causes");
             assert_eq!(without_values(message), message);
         }
+    }
+
+    #[test]
+    fn an_uncaught_error_keeps_its_code_and_loses_its_message() {
+        let message = format!("{UNCAUGHT}STOCK{ERROR_MESSAGE}Ada's chair{NOT_CAUGHT} None.");
+        assert_eq!(without_values(&message), format!("{UNCAUGHT}STOCK{NOT_CAUGHT} None."));
     }
 
     #[test]

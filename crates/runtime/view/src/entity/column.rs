@@ -75,6 +75,8 @@ pub(crate) enum Shown {
     OrNull,
     /// The stored JSON, or this default.
     Json(&'static str),
+    /// The stored JSON of FEEL warnings; the field is omitted if there are none.
+    Warnings,
     /// A string that may be truncated, followed by the field `isTruncated`.
     Value,
 }
@@ -266,4 +268,9 @@ pub(crate) const fn relation(name: &'static str, sql: &'static str) -> Column {
 /// The tenant of a row, as `tenant_of!` yields it.
 pub(crate) const fn tenant(sql: &'static str) -> Column {
     text("tenantId", sql)
+}
+
+/// The FEEL warnings of a row.
+pub(super) const fn warnings(sql: &'static str) -> Column {
+    Column { shown: Shown::Warnings, ..text("warnings", sql).only_shown() }
 }

@@ -16,6 +16,7 @@ row! {
     result: String = or_null(trace::value(&decision.decision_output)),
     inputs: String = or_null(trace::inputs(&decision.evaluated_inputs)),
     rules: String = or_null(trace::rules(&decision.matched_rules)),
+    #[added = "TEXT"] warnings: String,
 }
 
 /// The evaluated decisions.
@@ -50,6 +51,7 @@ pub const DECISION_INSTANCES: Entity = Entity {
         text("result", "i.result").only_shown(),
         text("evaluatedInputs", "i.inputs").only_shown().json("[]").detail(),
         text("matchedRules", "i.rules").only_shown().json("[]").detail(),
+        warnings("i.warnings"),
     ],
     of_its_partition: &["decisionEvaluationKey", "processInstanceKey", "elementInstanceKey"],
     is_everywhere: false,

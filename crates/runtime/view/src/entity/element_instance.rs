@@ -43,6 +43,7 @@ pub const ELEMENT_INSTANCES: Entity = Entity {
             .or_null()
             .only_filters()
             .via(of_elements!("e.instance")),
+        warnings("(SELECT warnings FROM element_warning WHERE key = e.key)"),
     ],
     of_its_partition: &[
         "elementInstanceKey",

@@ -32,6 +32,7 @@ pub(crate) mod state;
 pub mod trace;
 mod user_task;
 mod variable;
+pub(crate) mod warning;
 
 use skep_protocol::Header;
 use skep_search::{Field, FieldKind};
@@ -182,6 +183,7 @@ impl Entity {
         let mut fields = Vec::new();
         for column in self.columns.iter().filter(|column| column.is_shown(values)) {
             let format = match column.shown {
+                Shown::Warnings => Format::Warnings,
                 Shown::Json("[]") if !column.is_list => Format::Objects,
                 Shown::Json(_) if !column.is_list => Format::Object,
                 _ => Format::Value(column.kind),
@@ -221,6 +223,8 @@ pub enum Format {
     Object,
     /// An array of such objects.
     Objects,
+    /// An array of FEEL warnings. A row without any omits the field.
+    Warnings,
 }
 
 skep_protocol::messages! {

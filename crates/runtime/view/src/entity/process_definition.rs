@@ -41,8 +41,11 @@ pub const PROCESS_DEFINITIONS: Entity = Entity {
     has_alternatives: false,
 };
 
+/// The version that a creation by id starts, so not one that drains.
 const IS_LATEST: &str = concat!(
-    "(d.version = (SELECT max(l.version) FROM process_definition l WHERE l.id = d.id AND l.state != 2 AND ",
+    "coalesce(d.version = (SELECT max(l.version) FROM process_definition l WHERE l.id = d.id AND l.state = 0 AND ",
     same_tenant!(),
-    "))"
+    "), 0)"
 );
+
+const _: () = assert!(DefinitionState::Active as u8 == 0, "the query has the number");

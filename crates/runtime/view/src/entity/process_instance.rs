@@ -73,6 +73,7 @@ pub const PROCESS_INSTANCES: Entity = Entity {
         // The name that clients before Camunda 8.8 send.
         opaque_key("batchOperationId", "b.operation").subset().related(OF_BATCH),
         integer("incidentCauseHashCode", cause_hash!()).subset().related(OF_INCIDENT),
+        warnings("(SELECT warnings FROM element_warning WHERE key = p.key)"),
     ],
     of_its_partition: &[
         "processInstanceKey",

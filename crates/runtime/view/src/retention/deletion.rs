@@ -33,6 +33,7 @@ const OF_INSTANCES: &[(&str, &str)] = &[
     ("agent_element", "instance"),
     ("agent_history", "instance"),
     ("imported_key", "instance"),
+    ("element_warning", "instance"),
     ("late_business_id", "key"),
     ("retention_origin", "key"),
 ];

@@ -50,6 +50,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("retention_audit", include_str!("retention_audit.sql")),
     ("undercount", include_str!("undercounts.sql")),
     ("zone", include_str!("zones.sql")),
+    ("element_warning", include_str!("warnings.sql")),
 ];
 
 /// The tables that only a database of [`PACKED_VERSION`] is sure to have. Below it they are empty, or missing.

@@ -27,10 +27,13 @@ impl Writer {
         let mut json = String::with_capacity(512);
         let mut index = 0;
         for column in self.entity.columns.iter().filter(|column| column.is_shown(self.values)) {
-            json.push(if index == 0 { '{' } else { ',' });
-            // Field names are constants and need no escaping.
-            let _ = write!(json, "\"{}\":", column.name);
-            self.value(column, row.get_ref(index)?, &mut json);
+            let value = row.get_ref(index)?;
+            if column.shown != Shown::Warnings || value != ValueRef::Null {
+                json.push(if index == 0 { '{' } else { ',' });
+                // Field names are constants and need no escaping.
+                let _ = write!(json, "\"{}\":", column.name);
+                self.value(column, value, &mut json);
+            }
             index += 1;
         }
         json.push('}');
@@ -42,7 +45,7 @@ impl Writer {
             (ValueRef::Text(text), _) => {
                 let text = String::from_utf8_lossy(text);
                 match column.shown {
-                    Shown::Json(_) => json.push_str(&text),
+                    Shown::Json(_) | Shown::Warnings => json.push_str(&text),
                     Shown::Value => self.cut(&text, json),
                     Shown::No | Shown::Always | Shown::OrNull => append_json_text(&text, json),
                 }

@@ -8,6 +8,7 @@ pub(crate) mod steps;
 pub(crate) mod store;
 mod task_snapshot;
 mod tenants;
+mod warnings;
 
 #[cfg(test)]
 mod tests {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use rusqlite::{OptionalExtension, Transaction};
 use skep_protocol::Key;
 
-use super::{agents, audit_entries, packing, steps, task_snapshot, tenants};
+use super::{agents, audit_entries, packing, steps, task_snapshot, tenants, warnings};
 use crate::aggregate::{bodies, documents, job_assignments, rollups, states};
 use crate::batch::{Batch, Watermark};
 use crate::entity::add_word;
@@ -84,6 +84,7 @@ fn write_rows(
     rows(transaction, &batch.batch_items)?;
     rows(transaction, &batch.imported_keys)?;
     rows(transaction, &batch.late_business_ids)?;
+    warnings::write(transaction, &batch.warnings)?;
     agents::write(transaction, &batch.agents)?;
     tenants::write(transaction, batch)?;
     rows(transaction, &batch.audit_log)?;

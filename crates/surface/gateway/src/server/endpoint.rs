@@ -13,6 +13,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use http::{HeaderMap, HeaderValue, StatusCode, Version, header};
 use hyper::body::Incoming;
+use opentelemetry::context::FutureExt as _;
 use skep_tls::ServerTls;
 use tower::{Layer, ServiceExt, service_fn};
 use tower_http::cors::CorsLayer;
@@ -24,6 +25,7 @@ use super::drain;
 use super::fast_path::FastPath;
 use super::origin::OriginPolicy;
 use super::tls::{is_probe, scheme};
+use super::trace;
 use super::tunnel;
 use crate::error::{ErrorKind, GatewayError};
 use crate::service::access::Peer;
@@ -114,8 +116,22 @@ impl Endpoint {
         Self { tunnel: Some(rest), ..self }
     }
 
-    /// Responds by the fast path, or else by the router.
     pub(super) fn respond(
+        self: &Arc<Self>,
+        request: Request<Incoming>,
+        peer: &Peer,
+        connection: &Arc<Connection>,
+    ) -> BoxFuture<'static, Response> {
+        let trace = trace::of_creation(&request);
+        let response = self.dispatch(request, peer, connection);
+        match trace {
+            Some(trace) => Box::pin(response.with_context(trace)),
+            None => response,
+        }
+    }
+
+    /// Responds by the fast path, or else by the router.
+    fn dispatch(
         self: &Arc<Self>,
         mut request: Request<Incoming>,
         peer: &Peer,

@@ -11,7 +11,7 @@ use axum::body::{Body, Bytes};
 use axum::extract::{MatchedPath, Request, State};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
-use http::{HeaderMap, Version};
+use http::{HeaderMap, HeaderName, Version};
 use hyper::body::{Frame, SizeHint};
 use opentelemetry::context::FutureExt;
 use opentelemetry::propagation::{Extractor, TextMapPropagator};
@@ -103,8 +103,7 @@ async fn rest(State(tracer): State<SdkTracer>, request: Request, next: Next) -> 
 
 /// Starts a span in the caller's trace. `None` if it is not sampled.
 fn start(tracer: &SdkTracer, name: String, request: &Request) -> Option<Context> {
-    let headers = TraceHeaders(request.headers());
-    let parent = TraceContextPropagator::new().extract_with_context(&Context::new(), &headers);
+    let parent = caller_context(request.headers());
     let span = SpanBuilder::from_name(name).with_kind(SpanKind::Server);
     let context = parent.with_span(span.start_with_context(tracer, &parent));
     if !context.span().is_recording() {
@@ -114,6 +113,20 @@ fn start(tracer: &SdkTracer, name: String, request: &Request) -> Option<Context>
     let address = peer.map(|peer| KeyValue::new("network.peer.address", peer.address.to_string()));
     context.span().set_attributes(address);
     Some(context)
+}
+
+/// The caller's trace, if the request creates a process instance. It is the context of that request even without a
+/// span of this node, so that the instance can pass it on to its jobs.
+pub(super) fn of_creation<B>(request: &http::Request<B>) -> Option<Context> {
+    let path = request.uri().path();
+    let is_traced =
+        request.headers().contains_key(const { HeaderName::from_static("traceparent") })
+            && (path.ends_with("/process-instances") || path.contains("/CreateProcessInstance"));
+    is_traced.then(|| caller_context(request.headers()))
+}
+
+fn caller_context(headers: &HeaderMap) -> Context {
+    TraceContextPropagator::new().extract_with_context(&Context::new(), &TraceHeaders(headers))
 }
 
 /// The W3C Trace Context headers of a request.
@@ -131,7 +144,7 @@ impl Extractor for TraceHeaders<'_> {
     }
 
     fn keys(&self) -> Vec<&str> {
-        self.0.keys().map(http::HeaderName::as_str).collect()
+        self.0.keys().map(HeaderName::as_str).collect()
     }
 }
 

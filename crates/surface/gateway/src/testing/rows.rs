@@ -24,7 +24,7 @@ pub(crate) fn assert_is_row_of<T: JsonSchema>(entity: &Entity, extensions: &[&st
             Format::Value(FieldKind::Time) => "date-time",
             Format::Value(FieldKind::Integer) => "int64",
             Format::Value(FieldKind::Boolean) => "boolean",
-            Format::Value(FieldKind::All) | Format::Objects => "array",
+            Format::Value(FieldKind::All) | Format::Objects | Format::Warnings => "array",
             Format::Value(_) => "string",
             Format::Object => "object",
         };

@@ -375,3 +375,36 @@ async fn spans_for_a_collector_that_is_down_are_dropped_at_the_timeout() {
         server.stop();
     }
 }
+
+/// Creates an instance of a process that passes its trace on, and returns the headers of its job.
+async fn job_headers(server: &Server, headers: &[(&'static str, &str)]) -> serde_json::Value {
+    let property =
+        r#"<z:properties><z:property name="skep.traceContext" value="true"/></z:properties>"#;
+    server.deploy(
+        "p",
+        &format!("<extensionElements>{property}</extensionElements>{}", task("start", "work")),
+    );
+    let url = |path| format!("http://{}/v2/{path}", server.rest);
+    let creation = r#"{"processDefinitionId": "p"}"#;
+    assert_eq!(send(&url("process-instances"), "POST", headers, creation).await.0, 200);
+    let activation = r#"{"type": "work", "timeout": 60000, "maxJobsToActivate": 1}"#;
+    let (_, jobs) = send(&url("jobs/activation"), "POST", &[], activation).await;
+    serde_json::from_str::<serde_json::Value>(&jobs).unwrap()["jobs"][0]["customHeaders"].take()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_job_continues_the_span_of_its_creation_or_else_the_callers() {
+    let (collector, address) = Collector::start(None);
+    let server = broker(address, &[]);
+    let sampled = job_headers(&server, &[SAMPLED]).await;
+    assert_eq!(job_headers(&server, &[UNSAMPLED]).await["traceparent"], UNSAMPLED.1);
+    server.stop();
+    let span_id = hex(&collector.span("POST /v2/process-instances").span_id);
+    assert_eq!(sampled, serde_json::json!({"traceparent": format!("00-{TRACE_ID}-{span_id}-01")}));
+
+    let untraced = Server::start(&["--in-memory"]);
+    let passed = job_headers(&untraced, &[SAMPLED, ("tracestate", "vendor=a")]).await;
+    assert_eq!(passed, serde_json::json!({"traceparent": SAMPLED.1, "tracestate": "vendor=a"}));
+    let malformed = job_headers(&untraced, &[("traceparent", "00-1-2-01")]).await;
+    assert_eq!(malformed, serde_json::json!({}));
+}

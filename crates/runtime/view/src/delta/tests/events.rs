@@ -5,7 +5,7 @@ use rand::{RngExt, SeedableRng};
 use skep_bpmn::job_types::USER_TASK;
 use skep_protocol::{
     AgentHistoryIntent, AgentHistoryRecord, AgentInstanceIntent, AgentInstanceRecord, ElementType,
-    Key, Payload, RetentionRecord,
+    ExpressionWarningRecord, Key, Payload, RetentionRecord,
 };
 
 use crate::batch::counters::UsageKind;
@@ -221,6 +221,12 @@ impl Events {
                 Incident { instance, definition, element, created: now, ..Default::default() },
             );
             batch.imported_keys.entry(key + 2).or_default().instance = instance;
+            let warnings = ExpressionWarningRecord {
+                process_instance_key: key,
+                warnings: vec![Default::default()],
+                ..Default::default()
+            };
+            batch.warnings.push((key + 2, warnings));
             batch.counters.add_usage(of, UsageKind::Instance, now.unwrap(), "", 1);
             batch.counters.job(of, "pay", now.unwrap(), "").created.add(1, now.unwrap());
             let agent = AgentHistoryRecord {

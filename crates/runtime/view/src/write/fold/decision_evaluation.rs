@@ -4,6 +4,7 @@ use skep_protocol::{DecisionEvaluationIntent, DecisionEvaluationRecord, Key, NO_
 
 use crate::batch::{Batch, RetentionEvent};
 use crate::entity::state::DecisionState;
+use crate::entity::warning::Warnings;
 
 pub(super) fn fold(
     batch: &mut Batch,
@@ -37,7 +38,8 @@ pub(super) fn fold(
         row.state = Some(state.number());
         row.evaluated = Some(now);
         row.failure = is_failure.then(|| value.evaluation_failure_message.clone());
-        let long = [&row.result, &row.inputs, &row.rules];
+        row.warnings = Warnings::default().with(&decision.warnings).json();
+        let long = [&row.result, &row.inputs, &row.rules, &row.warnings];
         batch.bytes += long.into_iter().flatten().map(String::len).sum::<usize>();
     }
 }

@@ -105,6 +105,10 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
             batch.bytes += record.payload.bytes_estimate();
             batch.agents.push(AgentEvent { key, at: now, payload: record.payload.clone() });
         }
+        Payload::ExpressionWarning(_, value) => {
+            batch.bytes += record.payload.bytes_estimate();
+            batch.warnings.push((key, value.clone()));
+        }
         Payload::ImportedKey(_, value) => import::fold(batch, key, value),
         Payload::Resource(intent, value) => {
             batch.set_tenant(key, &value.tenant_id);

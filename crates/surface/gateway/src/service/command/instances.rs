@@ -12,7 +12,7 @@ use skep_protocol::{
     VariableDocumentRecord, key,
 };
 
-use super::Accepted;
+use super::{Accepted, span};
 use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{REQUEST_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX, RESULT_STOP_GRACE};
 use crate::service::{Call, Dispatched, Operation, Scope, validate};
@@ -97,6 +97,7 @@ impl Scope {
         mut record: ProcessInstanceCreationRecord,
     ) -> Result<(Option<PartitionId>, Command)> {
         record.tenant_id = self.record_tenant();
+        record.trace_context = span::trace_context();
         record.tags = validate::tags(&record.tags)?;
         validate::text("a process id", &record.bpmn_process_id)?;
         validate::texts("the name of a variable", &record.fetch_variables)?;

@@ -1,8 +1,20 @@
-//! Adds the result of a command to the span of its request, which links a trace to the log and to exported records.
+//! Links the span of a request with its command: the result becomes attributes, and a new instance gets the trace context.
 
 use opentelemetry::KeyValue;
 use opentelemetry::trace::get_active_span;
-use skep_protocol::{Key, PartitionId, Payload};
+use skep_protocol::{Key, PartitionId, Payload, TraceContext};
+
+/// The context of this node's span, or without one that of the caller.
+pub(super) fn trace_context() -> Option<Box<TraceContext>> {
+    get_active_span(|span| {
+        let span = span.span_context();
+        span.is_valid().then(|| {
+            let (trace_id, span_id, flags) = (span.trace_id(), span.span_id(), span.trace_flags());
+            let traceparent = format!("00-{trace_id}-{span_id}-{flags:02x}");
+            Box::new(TraceContext { traceparent, tracestate: span.trace_state().header() })
+        })
+    })
+}
 
 /// Does nothing unless the request is traced. Of several commands, the last one is recorded.
 pub(in crate::service) fn record(partition: PartitionId, key: Key, payload: &Payload) {

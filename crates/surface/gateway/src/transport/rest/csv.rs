@@ -137,7 +137,9 @@ impl Download {
             return Ok(Err(refused));
         }
         if let Some(first) = download.page.items.first() {
-            download.columns = first.keys().cloned().chain(download.variables.headers()).collect();
+            // Only some rows have warnings, and the columns must not depend on the first.
+            let fields = first.keys().filter(|it| *it != "warnings").cloned();
+            download.columns = fields.chain(download.variables.headers()).collect();
         }
         Ok(Ok(download))
     }

@@ -1,11 +1,12 @@
 //! The evaluation of decisions.
 
 use axum::extract::Path;
-use skep_protocol::{EvaluatedDecisionRecord, NO_KEY};
+use skep_protocol::{EvaluatedDecisionRecord, EvaluationWarningRecord, NO_KEY};
 use skep_rest_model::OnlyReference;
 use skep_rest_model::decision_dry_run::DecisionDryRun;
 use skep_rest_model::decisions::{DecisionEvaluation, EvaluatedDecision, Evaluation};
 use skep_rest_model::expression::ExpressionEvaluation;
+use skep_rest_model::search::InstanceWarning;
 use skep_view::{entity, trace};
 
 use super::search::{lookup, search, xml};
@@ -106,7 +107,16 @@ fn evaluated_decision(
             .into(),
         decision_definition_key: decision.decision_key.into(),
         decision_evaluation_instance_key: instance_key,
+        warnings: decision.warnings.iter().map(warning).collect(),
     })
+}
+
+fn warning(warning: &EvaluationWarningRecord) -> InstanceWarning {
+    InstanceWarning {
+        element_id: warning.element_id.clone(),
+        expression: warning.excerpt(),
+        message: warning.message.clone(),
+    }
 }
 
 async fn delete_instance(

@@ -48,6 +48,8 @@ mod timers;
 mod user_tasks;
 mod version_tags;
 mod wait_states;
+mod warnings;
+mod withdrawn;
 
 use std::sync::Arc;
 

@@ -49,6 +49,7 @@ impl StateEntity for Element {
             incident_key: optional_key(self.incident_key),
             element_instance_scope_key: optional_key(record.flow_scope_key),
             waits_for: self.waits.iter().map(entry).collect(),
+            warnings: Vec::new(),
         })
     }
 }

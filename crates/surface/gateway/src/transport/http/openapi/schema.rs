@@ -8,7 +8,7 @@ use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Map, Value, json};
 use skep_protocol::ClusterVariableRecord;
 use skep_protocol::access::{PermissionType, ResourceType};
-use skep_rest_model::search::SearchResult;
+use skep_rest_model::search::{InstanceWarning, SearchResult};
 use skep_rest_model::statistics::JobActivity;
 use skep_rest_model::{File, Key, Object, Time};
 use skep_search::FieldKind;
@@ -107,14 +107,17 @@ impl Components {
     fn row(&mut self, entity: &Entity, values: Values) -> Value {
         let fields = entity.result_fields(values);
         let is_listed_form = fields.len() == entity.result_fields(Values::Cut).len();
-        let row = object(fields.iter().map(|field| {
+        let mut row = object(fields.iter().map(|field| {
             let schema = self.render(match field.format {
                 EntityFormat::Value(kind) => of_field(kind),
                 EntityFormat::Object => Schema::of::<Object>(),
                 EntityFormat::Objects => Schema::of::<Vec<Object>>(),
+                EntityFormat::Warnings => Schema::of::<Vec<InstanceWarning>>(),
             });
             (field.name, if field.nullable { nullable(schema) } else { schema })
         }));
+        let required = fields.iter().filter(|it| !matches!(it.format, EntityFormat::Warnings));
+        row["required"] = required.map(|it| it.name).collect();
         let suffix = if is_listed_form { "" } else { "Detail" };
         self.named(&format!("{}{suffix}", type_name(entity)), row)
     }
