@@ -1,4 +1,4 @@
-//! A process instance with its elements, wait states, incidents, variables and called instances.
+//! A process instance with its elements, wait states, incidents, variables, warnings and called instances.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,6 +29,7 @@ pub(super) struct Instance {
     incidents: Found,
     variables: Found,
     called: Found,
+    decisions: Found,
     /// The jobs that wait for the end of their retry backoff.
     failed_jobs: Vec<Value>,
     /// The connectors that it waits for, and that nothing serves.
@@ -55,7 +56,9 @@ impl Instance {
         }
         let mut variables = read(("variables", "variableKey"), [&own, &global]).await?;
         add_scopes(client, &mut variables).await?;
+        let by_key = json!([{"field": "decisionEvaluationKey"}]);
         Ok(Self {
+            decisions: search_history(client, "decision-instances", &own, by_key, max).await?,
             unserved: unserved(client, &instance, &elements.rows()?).await,
             failed_jobs: failed_jobs(client, &elements.rows()?).await,
             elements,
@@ -69,13 +72,14 @@ impl Instance {
     }
 
     /// JSON field, description and rows of each section.
-    fn sections(&self) -> [(&'static str, &'static str, &Found); 5] {
+    fn sections(&self) -> [(&'static str, &'static str, &Found); 6] {
         [
             ("elements", "element instances", &self.elements),
             ("joins", "waiting joins", &self.joins),
             ("incidents", "incidents", &self.incidents),
             ("variables", "variables", &self.variables),
             ("calledInstances", "called instances", &self.called),
+            ("decisions", "decision instances", &self.decisions),
         ]
     }
 
@@ -108,6 +112,11 @@ impl Instance {
             let rows: Vec<Value> =
                 self.variables.items.iter().map(variable_row).collect::<Result<_, _>>()?;
             print_line(&format!("\n{}", rows_as_cut_table(&["name", "scope", "value"], &rows)))?;
+        }
+        let rows =
+            [&self.json].into_iter().chain(&self.elements.items).chain(&self.decisions.items);
+        for paragraph in super::warnings::paragraphs(rows)? {
+            print_line(&format!("\n{paragraph}"))?;
         }
         super::print_unserved(&self.unserved)?;
         for job in &self.failed_jobs {

@@ -1,6 +1,7 @@
 //! `skep show KEY|BUSINESS_ID`: looks up an entity by key, or a process instance by business ID.
 
 mod instance;
+mod warnings;
 
 use clap::Args;
 use serde_json::{Value, json};
