@@ -273,3 +273,17 @@ it("lists the results that a decision would change before it is deployed, and st
   await me.sees("+<text>&gt; 500</text>");
   await checkLayout(me, "decision-diff");
 }, 180_000);
+
+it("shows the warning of a mistyped name on the page, and at its step of the replay", async () => {
+  const nodes = [script("sum", "Sum", "totl + 1"), userTask("check", "Check")];
+  await server.deploy({ "typo.bpmn": line("typo", "Typo", nodes) });
+  const me = await at(`/instances/${await server.startInstance("typo")}`);
+  const warnings = me.page.getByRole("note", { name: "Warnings" });
+  await warnings.getByText("Sum: No variable found with name 'totl' totl + 1").waitFor();
+  await checkLayout(me, "warnings");
+  await me.press("Replay");
+  await slider(me).waitFor();
+  expect(await warnings.count()).toBe(0);
+  await me.page.locator('.djs-element[data-element-id="sum"]').click();
+  await warnings.getByText("No variable found with name 'totl'").waitFor();
+});

@@ -9,6 +9,7 @@ import { findAll } from "../api/paging.ts";
 import type { DecisionTrace } from "../api/types.ts";
 import { Failed, LoadingOrFailed, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
+import { Warnings } from "../parts/warnings.tsx";
 import { NO_KEY } from "./evaluations.tsx";
 import { Graph, hasGraph } from "./graph.tsx";
 import { Logic } from "./logic.tsx";
@@ -68,6 +69,7 @@ function Shown({ trace }: { trace: DecisionTrace }) {
         )}
       </header>
       {trace.evaluationFailure && <Failed error={new Error(trace.evaluationFailure)} />}
+      <Warnings warnings={trace.warnings ?? []} />
       <Failed error={file.error ?? evaluated.error} />
       {others.length > 1 && (
         <nav class="row" aria-label="Decisions of this evaluation">

@@ -31,6 +31,7 @@ import { NO_SELECTION, selecting, useSelection } from "./selection.ts";
 import { StepPanel } from "./step/panel.tsx";
 import { Details } from "./tabs.tsx";
 import { Waits } from "./waits.tsx";
+import { InstanceWarnings } from "./warnings.tsx";
 import "./instance.css";
 
 const Replay = lazy(async () => (await import("./replay/replay.tsx")).Replay);
@@ -163,6 +164,7 @@ function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: ()
         onRepair={canRepair ? repair : undefined}
         onMore={onMore}
       />
+      <InstanceWarnings page={page} />
       {mode !== "step" && <Waits page={page} model={model} />}
       <ConnectorNotices
         definition={page.instance.processDefinitionKey}

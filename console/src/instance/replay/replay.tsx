@@ -8,6 +8,7 @@ import { Diagram } from "../../diagram/diagram.tsx";
 import { count } from "../../format.ts";
 import type { Model } from "../../model/model.ts";
 import { Button, Failed, Loading, Nothing } from "../../parts/small.tsx";
+import { ElementWarnings } from "../warnings.tsx";
 import { deriveSteps } from "./derive.ts";
 import { titleOf } from "./describe.ts";
 import { elementOf, framesOf, stateAt } from "./frames.ts";
@@ -59,7 +60,7 @@ export function Replay({ page, model }: Props) {
         </p>
       )}
       {steps ? (
-        <Player steps={steps} process={process} hasVariables={!isDerived} />
+        <Player steps={steps} page={page} hasVariables={!isDerived} />
       ) : (
         !error && <Loading />
       )}
@@ -126,11 +127,12 @@ function useDelayedParameter(name: string): [string, (value: string) => void] {
 
 interface PlayerProps {
   steps: readonly Step[];
-  process: string;
+  page: InstancePage;
   hasVariables: boolean;
 }
 
-function Player({ steps, process, hasVariables }: PlayerProps) {
+function Player({ steps, page, hasVariables }: PlayerProps) {
+  const process = page.instance.processDefinitionId;
   const frames = useMemo(() => framesOf(steps), [steps]);
   const scopeIds = useMemo(
     () =>
@@ -183,6 +185,9 @@ function Player({ steps, process, hasVariables }: PlayerProps) {
         )}
         <Slider at={at} length={frames.length} title={titleOf(frame, model)} onMove={move} />
       </div>
+      {frame.subject?.elementInstanceKey && (
+        <ElementWarnings page={page} of={frame.subject.elementInstanceKey} />
+      )}
       <div class="columns">
         <FramePanel {...shared} frame={frame} state={state} process={process} />
         {hasVariables && <VariablesPanel {...shared} state={state} />}
