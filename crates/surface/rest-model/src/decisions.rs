@@ -31,6 +31,9 @@ responses! {
         /// JSON text.
         pub output: String,
         pub tenant_id: String,
+        /// A Skep extension: those of all evaluated decisions.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub warnings: Vec<InstanceWarning>,
     }
 
     pub struct EvaluatedDecision<R: Default = Vec<MatchedRule>, I: Default = Vec<EvaluatedInput>> {
@@ -45,9 +48,6 @@ responses! {
         pub evaluated_inputs: I,
         pub decision_definition_key: Key,
         pub decision_evaluation_instance_key: String,
-        /// A Skep extension.
-        #[serde(skip_serializing_if = "Vec::is_empty")]
-        pub warnings: Vec<InstanceWarning>,
     }
 
     pub struct MatchedRule {

@@ -70,6 +70,7 @@ fn evaluation_json(evaluated: &Evaluated) -> Result<Json> {
     let decisions = record.evaluated_decisions.iter().enumerate().map(|(index, decision)| {
         evaluated_decision(decision, evaluated.instance_key(index), &record.tenant_id)
     });
+    let warnings = record.evaluated_decisions.iter().flat_map(|it| &it.warnings);
     Ok(Json::of(&DecisionEvaluation {
         decision_definition_id: record.decision_id.clone(),
         decision_definition_key: record.decision_key.into(),
@@ -84,6 +85,7 @@ fn evaluation_json(evaluated: &Evaluated) -> Result<Json> {
         failure_message: non_empty(&record.evaluation_failure_message),
         output: value_out(&record.decision_output)?,
         tenant_id: tenant(&record.tenant_id),
+        warnings: warnings.map(warning).collect(),
     }))
 }
 
@@ -107,7 +109,6 @@ fn evaluated_decision(
             .into(),
         decision_definition_key: decision.decision_key.into(),
         decision_evaluation_instance_key: instance_key,
-        warnings: decision.warnings.iter().map(warning).collect(),
     })
 }
 

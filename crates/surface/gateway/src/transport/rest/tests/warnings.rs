@@ -43,7 +43,7 @@ async fn an_element_collects_its_distinct_warnings_and_a_decision_has_its_own() 
 
     let evaluation = json!({"decisionDefinitionId": "fee", "variables": variables});
     let (_, evaluated) = engine.post("/v2/decision-definitions/evaluation", evaluation).await;
-    let message = evaluated["evaluatedDecisions"][0]["warnings"][0]["message"].as_str().unwrap();
+    let message = evaluated["warnings"][0]["message"].as_str().unwrap();
     assert!(message.contains("'amuont'"), "{message}");
 
     assert_eq!(engine.post(&format!("{instance}/deletion"), json!({})).await.0, 204);
