@@ -41,11 +41,18 @@ pub const PROCESS_DEFINITIONS: Entity = Entity {
     has_alternatives: false,
 };
 
-/// The version that a creation by id starts, so not one that drains.
+/// The version that a creation by id starts. Without one it is the last that drains, so that lists keep a process while
+/// it has instances.
 const IS_LATEST: &str = concat!(
-    "coalesce(d.version = (SELECT max(l.version) FROM process_definition l WHERE l.id = d.id AND l.state = 0 AND ",
+    "coalesce(d.version = coalesce(",
+    "(SELECT max(l.version) FROM process_definition l WHERE l.id = d.id AND l.state = 0 AND ",
     same_tenant!(),
-    "), 0)"
+    "), (SELECT max(l.version) FROM process_definition l WHERE l.id = d.id AND l.state != 2 AND ",
+    same_tenant!(),
+    ")), 0)"
 );
 
-const _: () = assert!(DefinitionState::Active as u8 == 0, "the query has the number");
+const _: () = assert!(
+    DefinitionState::Active as u8 == 0 && DefinitionState::Deleted as u8 == 2,
+    "the query has the numbers"
+);

@@ -41,7 +41,7 @@ async fn a_task_keeps_its_form_until_the_history_of_that_is_deleted() {
 }
 
 #[tokio::test]
-async fn a_version_that_drains_is_not_the_latest() {
+async fn a_version_that_drains_is_the_latest_only_without_an_active_one() {
     let engine = Engine::with_files(&process("check"), &FORM).await;
     let content = model(&process("review")).into();
     let files = vec![skep_protocol::ResourceRecord { name: "p.bpmn".to_owned(), content }];
@@ -54,4 +54,8 @@ async fn a_version_that_drains_is_not_the_latest() {
     assert_eq!(delete(&engine, &key, json!({})).await, 200);
     let latest = definitions(true).await;
     assert_eq!((latest.len(), &latest[0]["version"]), (1, &json!(1)));
+
+    assert_eq!(delete(&engine, &latest[0]["processDefinitionKey"], json!({})).await, 200);
+    let latest = definitions(true).await;
+    assert_eq!((latest.len(), &latest[0]["processDefinitionKey"]), (1, &key));
 }
