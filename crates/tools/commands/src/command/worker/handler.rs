@@ -1,6 +1,7 @@
 //! Runs the handler program for one job and reads its outcome. The help of `skep worker` describes the protocol.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -11,6 +12,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
+use skep_bpmn::retry_policy::RetryPolicy;
 use skep_client::JobOutcome;
 use skep_client::proto::ActivatedJob;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
@@ -49,7 +51,7 @@ struct ThrownError {
 }
 
 impl Handler {
-    /// Without a backoff, it is exponential.
+    /// Without a backoff, it is the model's, or else exponential.
     pub(super) fn new(command: &str, timeout: Duration, backoff: Option<Duration>) -> Self {
         Self { command: command.into(), timeout, backoff: backoff.unwrap_or(JobOutcome::GROWING) }
     }
@@ -79,7 +81,8 @@ impl Handler {
     /// When there is no program to run.
     pub(super) async fn run(&self, job: &ActivatedJob) -> Result<JobOutcome, Missing> {
         let child = self.spawn(job).map_err(|error| Missing(format!("sh: {error}")))?;
-        Ok(match tokio::time::timeout(self.timeout, communicate(child, &job.variables)).await {
+        let exit = tokio::time::timeout(self.timeout, communicate(child, &job.variables)).await;
+        let mut outcome = match exit {
             Ok(Ok((status, stdout, stderr))) => {
                 if status.code().is_some_and(|code| EXIT_CODES_NOT_RUN.contains(&code))
                     && let Some(reason) = self.missing().await
@@ -91,7 +94,11 @@ impl Handler {
             Ok(Err(error)) => self.fail(format!("I/O with the handler failed: {error}")),
             // Dropping the child has killed it.
             Err(_) => self.fail(format!("the handler timed out after {:?}", self.timeout)),
-        })
+        };
+        if let JobOutcome::Fail { backoff: backoff @ JobOutcome::GROWING, .. } = &mut outcome {
+            *backoff = backoff_of_model(job).unwrap_or(*backoff);
+        }
+        Ok(outcome)
     }
 
     fn spawn(&self, job: &ActivatedJob) -> std::io::Result<Child> {
@@ -136,6 +143,14 @@ impl Handler {
         let backoff = self.backoff;
         JobOutcome::Fail { message, retries: None, backoff, variables: String::new() }
     }
+}
+
+/// The job's header `retryBackoff`. The server lets it grow, and one without retry policies still applies it.
+fn backoff_of_model(job: &ActivatedJob) -> Option<Duration> {
+    let headers: BTreeMap<String, String> = serde_json::from_str(&job.custom_headers).ok()?;
+    let policy = RetryPolicy::of(headers.iter().map(|(key, value)| (&**key, &**value)));
+    // Without the header, the policy returns the requested value.
+    u64::try_from(policy.backoff_ms(-1, 0)).ok().map(Duration::from_millis)
 }
 
 /// The program at the start of a shell command; `None` if only a shell could determine it.
@@ -285,6 +300,22 @@ mod tests {
             panic!("not a failure with one retry less: {outcome:?}")
         };
         message
+    }
+
+    #[tokio::test]
+    async fn the_backoff_of_the_model_replaces_only_the_default() {
+        let (own, of_model) = (Duration::from_secs(7), Duration::from_secs(3));
+        for (flag, headers, expected) in [
+            (None, r#"{"retryBackoff":"PT3S"}"#, of_model),
+            (Some(own), r#"{"retryBackoff":"PT3S"}"#, own),
+            (None, r#"{"retryBackoff":"soon"}"#, JobOutcome::GROWING),
+            (None, "{}", JobOutcome::GROWING),
+        ] {
+            let job = ActivatedJob { custom_headers: headers.into(), ..ActivatedJob::default() };
+            let outcome = Handler::new("false", Duration::from_secs(60), flag).run(&job).await;
+            let Ok(JobOutcome::Fail { backoff, .. }) = outcome else { panic!("{outcome:?}") };
+            assert_eq!(backoff, expected, "{headers}");
+        }
     }
 
     #[tokio::test]

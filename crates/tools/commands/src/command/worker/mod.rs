@@ -42,7 +42,7 @@ pub(crate) struct WorkerArgs {
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration::parse)]
     timeout: Duration,
 
-    /// Retry backoff of a failed job [default: exponential, from 1s to 1m]
+    /// Retry backoff of a failed job [default: its header retryBackoff, or exponential from 1s to 1m]
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     backoff: Option<Duration>,
 
