@@ -148,8 +148,19 @@ pub(crate) const ERASURE_QUERY_TIMEOUT: std::time::Duration = std::time::Duratio
 /// Views that are erased at a time. Each mostly waits between its steps, and holds a bit for each key of its history.
 pub(crate) const VIEWS_ERASED_AT_ONCE: usize = 8;
 
-/// How often a broker looks whether its disk is full. It hands over at the second look, so a checkpoint can free space first.
+/// How often a broker checks whether its disk is full.
 pub(crate) const FULL_DISK_POLL: std::time::Duration = std::time::Duration::from_secs(2);
+
+/// Consecutive polls with a full disk at which a broker hands over. Meanwhile a checkpoint can free space, and an idle
+/// peer whose disk is full too wakes up and reports that.
+pub(crate) const FULL_DISK_POLLS: u32 = 5;
+
+const _: () = assert!(
+    FULL_DISK_POLL.as_millis() * (FULL_DISK_POLLS as u128 - 1)
+        > skep_partition::limits::DUE_SLEEP_MAX_MS as u128
+            + skep_cluster::limits::STATUS_INTERVAL.as_millis(),
+    "a leader would hand over to a peer whose health is out of date"
+);
 
 /// How often a node compares its exporters and stores with the cluster's. It bounds the time in which a first document is
 /// not protected, and costs one `open` for each folder.

@@ -3,7 +3,7 @@
 //! Without such a quorum it keeps them: as a follower it would have to accept new work, and use up the reserve for the
 //! commands that free space.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Weak;
 
 use futures::future::join_all;
@@ -12,12 +12,13 @@ use skep_protocol::PartitionId;
 use skep_raft::Replication;
 use tokio::time::sleep;
 
-use crate::limits::FULL_DISK_POLL;
+use crate::limits::{FULL_DISK_POLL, FULL_DISK_POLLS};
 use crate::node::NodeState;
 
 /// Runs on a broker of a cluster for as long as the node does.
 pub(super) async fn run(node: Weak<NodeState>) {
-    let mut was_full = BTreeSet::new();
+    // The consecutive polls that have found each partition full.
+    let mut polls: BTreeMap<PartitionId, u32> = BTreeMap::new();
     loop {
         sleep(FULL_DISK_POLL).await;
         let Some(node) = node.upgrade() else { return };
@@ -26,8 +27,10 @@ pub(super) async fn run(node: Weak<NodeState>) {
         if !is_full.is_empty() {
             is_full.insert(METADATA_PARTITION);
         }
-        join_all(is_full.intersection(&was_full).map(|it| node.hand_over_to_quorum(*it))).await;
-        was_full = is_full;
+        let count = |id| polls.get(&id).map_or(1, |it| FULL_DISK_POLLS.min(it + 1));
+        polls = is_full.into_iter().map(|id| (id, count(id))).collect();
+        let due = polls.iter().filter(|(_, count)| **count == FULL_DISK_POLLS);
+        join_all(due.map(|(id, _)| node.hand_over_to_quorum(*id))).await;
     }
 }
 
