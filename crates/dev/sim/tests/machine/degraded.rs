@@ -20,15 +20,18 @@ fn leader(cluster: &SimCluster) -> Option<u32> {
     topology.brokers.iter().find(leads).map(|it| it.node_id)
 }
 
-/// Fills these disks, and starts instances until partition 1 rejects one.
+/// Fills these disks, and starts instances until each broker rejects one on the partition that it leads. Their journals
+/// differ by some bytes, so one rejection says nothing about the other.
 async fn fill(cluster: &SimCluster, client: &Client, brokers: &[u32]) {
     brokers.iter().for_each(|it| cluster.disk(NodeId(*it)).set_room(Some(100_000)));
-    let error = loop {
-        if let Err(error) = client.create(1).await {
-            break error;
-        }
-    };
-    assert!(error.to_string().contains("disk is full"), "{error}");
+    for broker in brokers {
+        let error = loop {
+            if let Err(error) = client.create(broker + 1).await {
+                break error;
+            }
+        };
+        assert!(error.to_string().contains("disk is full"), "{error}");
+    }
 }
 
 #[test]
