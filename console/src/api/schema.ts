@@ -127,6 +127,7 @@ export type AnySchema =
   | IncidentsByErrorStatistic
   | InstancePage
   | InstanceWaitStates
+  | InstanceWarning
   | InstancesByProcessStatistic
   | InstancesByVersionStatistic
   | Job
@@ -1166,6 +1167,10 @@ export interface DecisionEvaluation {
    */
   output: string;
   tenantId: string;
+  /**
+   * A Skep extension: those of all evaluated decisions.
+   */
+  warnings?: InstanceWarning[];
 }
 export interface EvaluatedDecision {
   decisionDefinitionId: string;
@@ -1199,6 +1204,20 @@ export interface EvaluatedInput {
   inputName: string;
   inputValue: string;
 }
+/**
+ * A FEEL warning of an element, process or decision instance: an error that made a part of a result null.
+ */
+export interface InstanceWarning {
+  /**
+   * The BPMN or DMN element.
+   */
+  elementId: string;
+  /**
+   * The expression; of a long one, the part around the error.
+   */
+  expression: string;
+  message: string;
+}
 export interface DecisionInstance {
   decisionEvaluationInstanceKey: string;
   decisionEvaluationKey: Key;
@@ -1218,6 +1237,7 @@ export interface DecisionInstance {
   businessId: string | null;
   tenantId: string;
   result: string;
+  warnings?: InstanceWarning[];
 }
 export interface DecisionInstanceDetail {
   decisionEvaluationInstanceKey: string;
@@ -1244,6 +1264,7 @@ export interface DecisionInstanceDetail {
   matchedRules: {
     [k: string]: unknown;
   }[];
+  warnings?: InstanceWarning[];
 }
 export interface DecisionRequirements {
   decisionRequirementsKey: Key;
@@ -1522,6 +1543,7 @@ export interface ElementInstance {
   incidentKey: Key | null;
   tenantId: string;
   elementInstanceScopeKey: Key | null;
+  warnings?: InstanceWarning[];
 }
 export interface ElementMetrics {
   elementId: string;
@@ -2176,6 +2198,7 @@ export interface ProcessInstance {
   tenantId: string;
   businessId: string | null;
   tags: string[];
+  warnings?: InstanceWarning[];
 }
 export interface Page {
   /**
