@@ -33,7 +33,9 @@ fn undocumented(text: &str) -> Vec<(usize, String)> {
             continue;
         }
         let constant = trimmed.split_once("const ").filter(|(before, after)| {
-            (before.is_empty() || before.starts_with("pub")) && !after.starts_with("fn ")
+            // `const _` is a static assertion, which has no unit or size.
+            let is_limit = !after.starts_with("fn ") && !after.starts_with("_:");
+            (before.is_empty() || before.starts_with("pub")) && is_limit
         });
         if let Some((_, rest)) = constant
             && documentation < REASON_LETTERS_MIN
@@ -52,7 +54,8 @@ mod tests {
     #[test]
     fn finds_constants_without_a_reason() {
         let text = "/// Bytes of a record: more would not fit one frame.\npub const A_BYTES: usize = 1;\n\
-                    pub const B: u8 = 1;\n/// short\nconst C: u8 = 2;\npub const fn d() {}\n";
+                    pub const B: u8 = 1;\n/// short\nconst C: u8 = 2;\npub const fn d() {}\n\
+                    const _: () = assert!(C > B);\n";
         let names: Vec<String> = undocumented(text).into_iter().map(|(_, name)| name).collect();
         assert_eq!(names, ["B", "C"]);
     }
