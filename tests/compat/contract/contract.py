@@ -23,7 +23,9 @@ Schema = dict[str, Any]
 # The fields that Skep adds to an entity, by a field that identifies the entity. Some are those of the 8.11 preview.
 EXTENSIONS = {
     "auditLogKey": {"action", "sourceAddress", "reason", "count"},
-    "elementName": {"elementInstanceScopeKey"},
+    "elementName": {"elementInstanceScopeKey", "warnings"},
+    "parentProcessInstanceKey": {"warnings"},
+    "decisionEvaluationKey": {"warnings"},
     "userTaskKey": {"hasVariableSnapshot", "completedBy", "isSuspended"},
     "variableKey": {"metadata"},
     "incidentKey": {"storageOrdinal"},
