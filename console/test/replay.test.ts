@@ -282,8 +282,8 @@ it("shows the warning of a mistyped name on the page, and at its step of the rep
   await warnings.getByText("Sum: No variable found with name 'totl' totl + 1").waitFor();
   await checkLayout(me, "warnings");
   await me.press("Replay");
-  await slider(me).waitFor();
-  expect(await warnings.count()).toBe(0);
+  await slider(me).press("Home");
+  await warnings.waitFor({ state: "detached" });
   await me.page.locator('.djs-element[data-element-id="sum"]').click();
   await warnings.getByText("No variable found with name 'totl'").waitFor();
 });
