@@ -1,6 +1,7 @@
 //! Walks the tree of a parsed expression under a budget of steps, bytes and depth.
 
 mod arithmetic;
+mod budget;
 mod call;
 mod compare;
 mod durations;
@@ -20,10 +21,7 @@ pub(crate) use quick::Quick;
 pub(crate) use quick_unary::QuickTest;
 use smallvec::SmallVec;
 
-use crate::limits::{
-    RELEASED_STEP_BYTES, TEXT_STEP_BYTES, VALUE_DEPTH_MAX, WARNING_STEPS,
-    WARNING_VALUE_CHARACTERS_MAX, WARNINGS_MAX,
-};
+use crate::limits::{WARNING_STEPS, WARNING_VALUE_CHARACTERS_MAX, WARNINGS_MAX};
 use crate::node::{Invoke, Kind, Node, Program, Scoped, Span};
 use crate::session::Meter;
 use crate::value::{Function, Shortened, same};
@@ -100,7 +98,7 @@ pub(crate) fn run(
     session.warnings = evaluator.warnings;
     let value = value.map_err(|stop| *stop)?;
     // What is shared in memory is written out in full.
-    if is_shared(&value) && value.extent().bytes > environment.budget.bytes_max {
+    if budget::is_shared(&value) && value.extent().bytes > environment.budget.bytes_max {
         return Err(EvaluationError::BytesExceeded(environment.budget.bytes_max));
     }
     Ok(value)
@@ -162,20 +160,6 @@ impl Evaluator<'_> {
                 }
             }
         }
-    }
-
-    /// Returns the bytes of a node's temporary values to the budget, if its result cannot refer to them. Building them
-    /// is then charged in steps.
-    #[inline(never)]
-    fn release(&mut self, bytes_left_before: u64, value: Evaluated) -> Evaluated {
-        let value = value?;
-        if !is_shared(&value) {
-            let built = bytes_left_before.saturating_sub(self.meter.bytes_left);
-            let released = built.saturating_sub(value.extent().bytes);
-            self.meter.bytes_left += released;
-            self.steps(released / RELEASED_STEP_BYTES)?;
-        }
-        Ok(value)
     }
 
     // Arms only call, so that the frame of this function stays small: it is on the stack once for
@@ -381,83 +365,6 @@ impl Evaluator<'_> {
         self.context(Context::from(values))
     }
 
-    /// A list value, counted against the budget.
-    pub(crate) fn list(&mut self, values: Vec<Value>) -> Evaluated {
-        self.bytes(24 * values.len() as u64 + 64)?;
-        self.checked(Value::List(List::from(values)))
-    }
-
-    /// A context value, counted against the budget.
-    pub(crate) fn context(&mut self, context: Context) -> Evaluated {
-        self.bytes(48 * context.len() as u64 + 64)?;
-        self.checked(Value::Context(context))
-    }
-
-    /// The value, unless it nests too deeply.
-    pub(crate) fn checked(&self, value: Value) -> Evaluated {
-        if value.extent().depth > VALUE_DEPTH_MAX {
-            return Err(Box::new(EvaluationError::ValueDepthExceeded(VALUE_DEPTH_MAX)));
-        }
-        Ok(value)
-    }
-
-    /// Counts steps.
-    #[inline]
-    pub(crate) fn steps(&mut self, count: u64) -> Evaluated<()> {
-        match self.meter.steps_left.checked_sub(count) {
-            Some(left) => {
-                self.meter.steps_left = left;
-                Ok(())
-            }
-            None => Err(self.steps_exceeded()),
-        }
-    }
-
-    pub(crate) fn steps_left(&self) -> u64 {
-        self.meter.steps_left
-    }
-
-    #[cold]
-    fn steps_exceeded(&self) -> Stop {
-        Box::new(EvaluationError::StepsExceeded(self.environment.budget.steps_max))
-    }
-
-    /// Counts bytes of values.
-    pub(crate) fn bytes(&mut self, count: u64) -> Evaluated<()> {
-        match self.meter.bytes_left.checked_sub(count) {
-            Some(left) => {
-                self.meter.bytes_left = left;
-                Ok(())
-            }
-            None => {
-                let bytes_max = self.environment.budget.bytes_max;
-                Err(Box::new(EvaluationError::BytesExceeded(bytes_max)))
-            }
-        }
-    }
-
-    /// Counts the work of walking a whole value.
-    pub(crate) fn walk(&mut self, value: &Value) -> Evaluated<()> {
-        match value {
-            Value::List(_) | Value::Context(_) | Value::Range(_) => {
-                self.steps(value.extent().bytes / 24)
-            }
-            Value::String(text) => self.steps((text.len() / TEXT_STEP_BYTES) as u64),
-            _ => Ok(()),
-        }
-    }
-
-    /// One level deeper; whoever calls it takes the level back.
-    #[inline]
-    fn enter(&mut self) -> Evaluated<()> {
-        let depth_max = self.environment.budget.depth_max;
-        if self.meter.depth >= depth_max {
-            return Err(Box::new(EvaluationError::DepthExceeded(depth_max)));
-        }
-        self.meter.depth += 1;
-        Ok(())
-    }
-
     #[cold]
     pub(crate) fn warn(&mut self, kind: WarningKind, span: Span, message: fmt::Arguments<'_>) {
         if self.has_room_for_warning() {
@@ -503,12 +410,6 @@ impl Evaluator<'_> {
         self.warnings.truncate(before);
         value
     }
-}
-
-/// Whether a value may share parts, and so be larger than what was counted for it.
-#[inline]
-fn is_shared(value: &Value) -> bool {
-    matches!(value, Value::List(_) | Value::Context(_) | Value::Function(_) | Value::Range(_))
 }
 
 /// A value as messages show it.
