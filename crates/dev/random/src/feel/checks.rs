@@ -121,7 +121,7 @@ pub fn evaluation(
         let budget = if is_largest { LARGEST } else { LARGE };
         let of_large = Environment { budget, ..environment.clone() };
         let large = expression.evaluate(&variables(), &of_large);
-        if sound {
+        if sound || first.is_ok() {
             assert_eq!(shown(&first), shown(&warm), "{text}: evaluated again, another outcome");
         }
         if first.is_ok() {
