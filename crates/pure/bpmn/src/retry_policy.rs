@@ -55,6 +55,12 @@ impl RetryPolicy {
         Ok(())
     }
 
+    /// The backoff after the first failure, if the headers have one.
+    #[must_use]
+    pub fn first_backoff_ms(&self) -> Option<i64> {
+        self.backoff_ms.map(|first_ms| self.backoff_ms(first_ms, 0))
+    }
+
     /// Whether the backoff depends on the number of failures.
     #[must_use]
     pub fn grows(&self) -> bool {

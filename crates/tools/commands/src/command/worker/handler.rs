@@ -149,8 +149,7 @@ impl Handler {
 fn backoff_of_model(job: &ActivatedJob) -> Option<Duration> {
     let headers: BTreeMap<String, String> = serde_json::from_str(&job.custom_headers).ok()?;
     let policy = RetryPolicy::of(headers.iter().map(|(key, value)| (&**key, &**value)));
-    // Without the header, the policy returns the requested value.
-    u64::try_from(policy.backoff_ms(-1, 0)).ok().map(Duration::from_millis)
+    u64::try_from(policy.first_backoff_ms()?).ok().map(Duration::from_millis)
 }
 
 /// The program at the start of a shell command; `None` if only a shell could determine it.
