@@ -75,6 +75,8 @@ impl MetadataStore {
     /// When the disk fails.
     pub fn open(disk: Arc<dyn Disk>, folder: PathBuf, slot: u32) -> io::Result<Self> {
         disk.create_dir(&folder)?;
+        // A killed process may have replaced the checkpoint without syncing the directory.
+        disk.sync_dir(&folder)?;
         let checkpoint = format!("checkpoint-{slot}.json");
         Ok(Self { disk, folder, checkpoint, received: Arc::default() })
     }

@@ -55,6 +55,11 @@ impl Store {
             folder: self.snapshots.clone(),
             reason: error.to_string(),
         };
+        // A killed process may have replaced the reader positions without syncing the directory.
+        match self.disk.sync_dir(self.home()) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(failed(&error)),
+            _ => {}
+        }
         let is_complete = self.stored_meta()?.is_some();
         if !is_complete && self.received().map_err(|error| failed(&error))? {
             self.install().map_err(|error| failed(&error))?;

@@ -50,6 +50,10 @@ impl LogCopy {
                 None => disk.remove(&folder.join(name))?,
             }
         }
+        if !files.is_empty() {
+            // A killed process may have added a file without syncing the directory.
+            disk.sync_dir(&folder)?;
+        }
         Ok(Self { disk, folder, files: Mutex::new(files), leftovers: Mutex::default() })
     }
 

@@ -306,3 +306,8 @@ fn a_planned_restart_reports_no_loss_of_data() {
 fn a_survivor_writes_backups_once_the_token_of_the_lost_brokers_is_deleted() {
     holds("the-lost-majority-has-replaced-the-backup-token");
 }
+
+#[test]
+fn a_vote_survives_a_power_failure_after_its_file_was_created_by_an_earlier_process() {
+    holds("the-power-fails-after-a-restart-behind-a-failed-vote");
+}

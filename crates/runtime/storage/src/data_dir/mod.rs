@@ -182,7 +182,11 @@ impl DataDir {
                 .map_err(fail("write the version of"))?;
             (FORMAT_VERSION, FolderLevel::Pending)
         } else {
-            check_version(disk, path)?
+            let version = check_version(disk, path)?;
+            // A killed process may have replaced a file without syncing the directory. What is read from now on is acted
+            // on, so a power loss must not take it back.
+            disk.sync_dir(path).map_err(fail("sync"))?;
+            version
         };
         Ok(Self { path: path.to_owned(), is_new, version: Mutex::new(version), _lock: lock })
     }

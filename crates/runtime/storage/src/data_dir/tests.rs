@@ -202,3 +202,17 @@ fn an_abandoned_folder_is_as_it_was_before() {
     assert!(error.to_string().contains("precious"), "{error}");
     assert_eq!(names(&disk), ["precious"]);
 }
+
+#[test]
+fn a_level_that_a_killed_process_wrote_survives_a_later_power_failure() {
+    for seed in 0..20 {
+        let memory = MemoryDisk::new();
+        let disk = FaultyDisk::new(Arc::new(memory.clone()));
+        let folder = open(&disk).expect("new");
+        disk.faults().fail_always(DiskOperation::SyncDir, io::ErrorKind::Other);
+        folder.set_level(&disk, 5).expect_err("injected");
+        let disk = memory.kill();
+        assert_eq!(open(&disk).expect("killed").level(), FolderLevel::Level(5));
+        assert_eq!(open(&disk.crash(seed)).expect("crashed").level(), FolderLevel::Level(5));
+    }
+}

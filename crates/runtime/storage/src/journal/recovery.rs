@@ -71,6 +71,8 @@ pub(super) fn recover(
         .map_err(|error| at(folder, "read the reserves in", error))?;
     let hard: Vec<u32> = names.iter().filter_map(|name| hard_state::parse_name(name)).collect();
     check_complete(folder, &numbers, &hard)?;
+    // A killed process may have created a segment or a hard state without syncing its directory entry.
+    disk.sync_dir(folder).map_err(|error| at(folder, "sync", error))?;
 
     let mut scan = Scan { folder, streams: BTreeMap::new(), report: OpenReport::default() };
     let mut files = BTreeMap::new();

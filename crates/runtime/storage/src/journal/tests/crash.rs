@@ -2,7 +2,7 @@
 
 use super::*;
 use parking_lot::Mutex;
-use skep_env::{Random, SeededRandom};
+use skep_env::{DiskOperation, Random, SeededRandom};
 
 const STREAMS: u32 = 3;
 const SEEDS: u64 = 150;
@@ -184,4 +184,40 @@ fn what_was_acknowledged_survives_power_failures() {
         }
     }
     assert!(rolls > SEEDS, "segments were changed on the way: {rolls}");
+}
+
+/// The disk after a process that was killed just before it synced a directory entry that `write` created.
+fn killed_before_sync_dir(write: impl Fn(&StreamHandle) -> io::Result<()>) -> MemoryDisk {
+    let disk = MemoryDisk::new();
+    let (journal, faults) = open_faulty(&disk);
+    settle(&journal);
+    faults.fail_always(DiskOperation::SyncDir, io::ErrorKind::Other);
+    assert!((0..1000).any(|_| write(&journal.stream(1)).is_err()), "the directory is synced");
+    disk.kill()
+}
+
+#[test]
+fn a_hard_state_file_of_a_killed_process_survives_a_later_power_failure() {
+    for seed in 0..20 {
+        let disk = killed_before_sync_dir(|stream| {
+            let (done, result) = done();
+            stream.save_hard_state(b"unacknowledged", done);
+            result.recv().expect("called")
+        });
+        let journal = open(&disk);
+        save_hard_state(&journal.stream(1), b"vote");
+        let hard_state = open(&disk.crash(seed)).stream(1).hard_state();
+        assert_eq!(hard_state.as_deref(), Some(&b"vote"[..]), "seed {seed}");
+    }
+}
+
+#[test]
+fn a_segment_of_a_killed_process_survives_a_later_power_failure() {
+    for seed in 0..20 {
+        let disk = killed_before_sync_dir(|stream| try_append(stream, &[&[7; 4096]]));
+        let journal = open(&disk);
+        append(&journal.stream(1), &[b"acknowledged"]);
+        let (_, entries) = content(&open(&disk.crash(seed)).stream(1));
+        assert!(entries.last().is_some_and(|last| last == b"acknowledged"), "seed {seed}");
+    }
 }

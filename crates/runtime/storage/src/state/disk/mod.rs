@@ -130,7 +130,10 @@ impl DiskStore {
         let fail = |action| move |error| StateError::of_disk(folder, action, error);
         disk.create_dir(folder).map_err(fail("create the folder of"))?;
         let names = disk.list(folder).map_err(fail("list the folder of"))?;
-        if !names.iter().any(|name| name == FILE_NAME) {
+        if names.iter().any(|name| name == FILE_NAME) {
+            // A killed process may have renamed the file without syncing the directory.
+            disk.sync_dir(folder).map_err(fail("sync the folder of"))?;
+        } else {
             Self::make(disk, folder, begin, |_| Ok(()))?;
         }
         let path = folder.join(FILE_NAME);

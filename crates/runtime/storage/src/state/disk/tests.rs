@@ -432,3 +432,18 @@ fn the_shape_of_keys_does_not_matter() {
     }
     assert!(height <= 4, "{height} levels");
 }
+
+#[test]
+fn the_file_of_a_killed_process_survives_a_later_power_failure() {
+    for seed in 0..20 {
+        let memory = MemoryDisk::new();
+        let disk = FaultyDisk::new(Arc::new(memory.clone()));
+        disk.faults().fail_always(DiskOperation::SyncDir, io::ErrorKind::Other);
+        try_open(&disk).err().expect("injected");
+        let disk = memory.kill();
+        let mut batch = WriteBatch::new();
+        batch.put(1, b"key".to_vec(), b"value".to_vec());
+        open(&disk).commit(batch, b"meta").expect("commit");
+        assert_eq!(read_all(&open(&disk.crash(seed))).expect("read").len(), 1, "seed {seed}");
+    }
+}
