@@ -30,6 +30,7 @@ use crate::limits::{DEADLOCK_PROCESS_STEPS_MAX, DEADLOCK_STEPS_MAX, WARNINGS_MAX
 use crate::model::{ElementIndex, ElementKind};
 
 use data::Data;
+pub(crate) use data::representatives;
 use graph::Graph;
 use net::Net;
 use search::Search;

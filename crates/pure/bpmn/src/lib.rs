@@ -7,8 +7,8 @@
 //!
 //! Element indexes are valid only within one parsed model; anything that outlives it refers to
 //! elements by id. [`timer`] parses ISO 8601 and cron timers; the engine also uses it for the
-//! results of timer expressions. [`deadlock`] searches a parsed process for joins that wait forever;
-//! parsing never runs it.
+//! results of timer expressions. [`analysis`] searches a parsed process for likely mistakes, such as a
+//! [`deadlock`]; parsing never runs it.
 //!
 //! This crate never executes a model, and never silently ignores a construct: what Skep cannot run
 //! is rejected here.
@@ -16,6 +16,7 @@
 #![deny(clippy::indexing_slicing)]
 #![cfg_attr(test, allow(clippy::indexing_slicing))]
 
+pub mod analysis;
 pub mod connectors;
 pub mod deadlock;
 mod documentation;
@@ -33,8 +34,9 @@ pub use documentation::documentation;
 pub use model::Process;
 pub use properties::{Property, properties};
 pub use read::camunda::check_decisions;
+pub use read::camunda7::{NAMESPACES as CAMUNDA_7_NAMESPACES, TODO_PROPERTY};
 use skep_xml::Purpose;
-pub use skep_xml::{Violation, Violations};
+pub use skep_xml::{Violation, Violations, shorten};
 
 /// Reads and validates the text of one BPMN file.
 ///

@@ -49,3 +49,13 @@ pub const DEADLOCK_PATH_ELEMENTS_MAX: usize = 30;
 /// Longest growing retry backoff of a job whose model sets no maximum, in milliseconds: a fixed worker gets the job
 /// within a day.
 pub const RETRY_BACKOFF_DEFAULT_MAX_MS: i64 = 24 * 60 * 60 * 1000;
+
+/// Steps of the analysis of conditions and variables in all processes of a file, or of a deployment. A step is about one
+/// visit of a node.
+pub const ANALYSIS_STEPS_MAX: usize = 4_000_000;
+
+/// Combinations of values that are tried for two conditions of a gateway: all of ten booleans.
+pub const OVERLAP_INPUTS_MAX: usize = 1024;
+
+/// FEEL steps of one such try. Its values are tiny, so only a loop over a constant range needs more.
+pub const OVERLAP_EVALUATION_STEPS_MAX: u64 = 1_000;

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_feel::Expression;
-use skep_xml::Violation;
+use skep_xml::{Violation, shorten};
 
 pub use activity::{
     AdHocSubProcess, AgentKind, Collected, EventSubProcess, Form, LinkedResource, Listener,
@@ -116,6 +116,22 @@ pub struct Element {
     pub agent: Option<AgentKind>,
     /// Of an error catch event: where its handler reads the error.
     pub error_variables: Option<Box<ErrorVariables>>,
+}
+
+impl Element {
+    /// A finding about it.
+    #[must_use]
+    pub fn warning(&self, construct: &str, reason: String) -> Violation {
+        let words: Vec<&str> = self.name.split_whitespace().collect();
+        let name = if self.name == self.id { String::new() } else { shorten(&words.join(" ")) };
+        Violation {
+            element_id: self.id.to_string(),
+            element_name: name,
+            line: self.line,
+            construct: construct.to_owned(),
+            reason,
+        }
+    }
 }
 
 /// The variables that an error catch event sets in its flow scope.

@@ -4,7 +4,7 @@
 mod ad_hoc;
 mod attributes;
 pub(crate) mod camunda;
-mod camunda7;
+pub(crate) mod camunda7;
 mod compensation;
 mod draft;
 mod elements;
@@ -84,8 +84,7 @@ pub(crate) fn read(text: &str, purpose: Purpose) -> Result<Vec<Process>, Violati
     }
     if report.violations_count() > 0 && origin::is_camunda_7(definitions) {
         report.refuse_file(
-            "this is a model for Camunda 7; convert it to Camunda 8 first (Camunda's diagram \
-             converter does most of it), then fix the remaining violations below",
+            "this is a model for Camunda 7; convert it with `skep convert`, then fix the violations that remain",
         );
     }
     report.finish()?;

@@ -397,14 +397,14 @@ pub const LINT_WAIT_MAX: Duration = Duration::from_secs(5);
 /// Findings of one validation: more than anyone reads. The response counts the rest.
 pub const LINT_FINDINGS_MAX: usize = 500;
 
-/// Deployments that a gateway searches for deadlocks at once. Each takes a core, so they cannot starve other requests.
-pub const DEADLOCK_SEARCHES_MAX: usize = 2;
+/// Deployments that a gateway analyses at once. Each takes a core, so they cannot starve other requests.
+pub const ANALYSES_MAX: usize = 2;
 
-/// How long the response to an accepted deployment waits for its deadlock search: far below the request timeouts of clients.
-pub const DEADLOCK_WAIT_MAX: Duration = Duration::from_secs(3);
+/// How long the response to an accepted deployment waits for its analysis: far below the request timeouts of clients.
+pub const ANALYSIS_WAIT_MAX: Duration = Duration::from_secs(3);
 
-/// Bytes of the deadlock warnings of one deployment: more than anyone reads. The response counts the rest.
-pub const DEADLOCK_WARNINGS_BYTES_MAX: usize = 64 * 1024;
+/// Bytes of the warnings of one analysis: more than anyone reads. The response counts the rest.
+pub const ANALYSIS_WARNINGS_BYTES_MAX: usize = 64 * 1024;
 
 /// Resources of one multipart deployment.
 pub const DEPLOYMENT_RESOURCES_MAX: usize = 1_000;

@@ -292,7 +292,7 @@ fn compare(value: &Value, orderings: &[Ordering], literal: &Value) -> Truth {
 }
 
 /// The literals, and a value in each gap between them. Null and fractions occur only where the model names some.
-fn representatives(literals: &[Value], is_size: bool) -> Vec<Value> {
+pub(crate) fn representatives(literals: &[Value], is_size: bool) -> Vec<Value> {
     let named: BTreeSet<Number> = literals.iter().filter_map(Value::as_number).collect();
     let mut numbers = named.clone();
     let is_integral = named.iter().all(|it| it.is_integer());

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use skep_xml::{Violation, shorten};
+use skep_xml::Violation;
 
 use super::net::{Kind, Node};
 use super::search::Search;
@@ -10,32 +10,17 @@ use super::state::State;
 use super::stuck::Stuck;
 use crate::Process;
 use crate::limits::DEADLOCK_PATH_ELEMENTS_MAX;
-use crate::model::{Element, ElementIndex, ElementKind, FlowIndex};
+use crate::model::{ElementIndex, ElementKind, FlowIndex};
 
 /// Elements at the start of a long path that are shown.
 const PATH_START: usize = 5;
 
 const ALREADY_TAKEN: &str = "the join has already taken the last one";
 
-fn warning(element: &Element, construct: &str, reason: String) -> Violation {
-    let words: Vec<&str> = element.name.split_whitespace().collect();
-    Violation {
-        element_id: element.id.to_string(),
-        element_name: if element.name == element.id {
-            String::new()
-        } else {
-            shorten(&words.join(" "))
-        },
-        line: element.line,
-        construct: construct.to_owned(),
-        reason,
-    }
-}
-
 pub(super) fn cut_short(process: &Process) -> Violation {
     let reason = "the deadlock search was cut short at its limit, so this process may have deadlocks that are not \
                   reported; move parts of it into called processes, or deploy fewer processes at once";
-    warning(process.root(), "bpmn:process", reason.to_owned())
+    process.root().warning("bpmn:process", reason.to_owned())
 }
 
 /// `is_dead`: the join fires in no run.
@@ -72,7 +57,7 @@ pub(super) fn deadlock(
     let duration = if stuck.is_cancellable { "until its scope is cancelled" } else { "forever" };
     let path = path(search, state, stuck.join);
     let reason = format!("{lead} {path}, a token waits here {duration}: {cause}. {remedy}");
-    warning(search.net.graph.element(stuck.join), construct, reason)
+    search.net.graph.element(stuck.join).warning(construct, reason)
 }
 
 /// Whether a step is one of its element.

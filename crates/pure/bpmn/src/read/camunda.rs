@@ -6,6 +6,7 @@ use skep_feel::{Expression, VariablePath};
 use skep_xml::{Purpose, Report, Violation, Violations, shorten};
 
 use crate::model::Value;
+use crate::read::camunda7;
 use crate::read::value::expression_text;
 use crate::secrets::{PREFIX, ROOT, is_name, name_in};
 use crate::xml::{BPMN, BPMN_FILE, Node, ZEEBE, text_of};
@@ -57,10 +58,11 @@ fn check_text(report: &mut Report, node: Node<'_>, text: &str) {
 /// Checks the FEEL in a DMN file, whose decisions see the same variable `camunda`, and returns the warnings.
 ///
 /// # Errors
-/// The file is no XML, or has secret references.
+/// The file is no XML, or has secret references or open decisions of `skep convert`.
 pub fn check_decisions(xml: &str) -> Result<Vec<Violation>, Violations> {
     // Most files have the word only in their namespaces.
     if !xml.contains("secrets")
+        && !xml.contains(camunda7::TODO_PROPERTY)
         && xml.split("camunda.").skip(1).all(|it| it.starts_with("org/") || it.starts_with("com/"))
     {
         return Ok(Vec::new());
@@ -80,6 +82,8 @@ pub fn check_decisions(xml: &str) -> Result<Vec<Violation>, Violations> {
             refuse_secrets(&mut report, node, &expression);
         }
     }
+    let todos = document.descendants().filter(|it| camunda7::is_todo(*it));
+    todos.for_each(|it| camunda7::refuse_todo(&mut report, it));
     let warnings = report.take_warnings();
     report.finish().map(|()| warnings)
 }

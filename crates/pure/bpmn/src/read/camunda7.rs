@@ -1,17 +1,27 @@
 //! Leftovers of Camunda 7 and its forks in a converted model. Each has no effect, and gets a warning with its replacement.
+//! An open decision of `skep convert` is an error.
 
 use skep_xml::{Report, shorten};
 
 use crate::xml::{BPMN, Node, ZEEBE, extensions};
 
 /// The namespaces of their extensions, each with its usual prefix.
-pub(super) const NAMESPACES: [(&str, &str); 5] = [
+pub const NAMESPACES: [(&str, &str); 5] = [
     ("http://camunda.org/schema/1.0/bpmn", "camunda"),
     ("http://operaton.org/schema/1.0/bpmn", "operaton"),
     ("http://cibseven.org/schema/1.0/bpmn", "cibseven"),
     ("http://activiti.org/bpmn", "activiti"),
     ("http://flowable.org/bpmn", "flowable"),
 ];
+
+/// The `zeebe:property` with which `skep convert` marks what it leaves to a person.
+pub const TODO_PROPERTY: &str = "skep.todo";
+
+/// The headers in which converters pass JUEL or a script to a worker that runs it.
+const CODE_HEADERS: [&str; 3] = ["delegateExpression", "expression", "script"];
+
+/// The job type of the community's worker for Java delegates, which evaluates its headers.
+const ADAPTER: &str = "camunda-7-adapter";
 
 const WORKER: &str = "use zeebe:taskDefinition and a job worker";
 const PERMISSIONS: &str = "grant the permission CREATE_PROCESS_INSTANCE on the process";
@@ -118,10 +128,32 @@ pub(crate) fn check(report: &mut Report, top: Node<'_>) {
         node.attributes().for_each(|it| warn(it.namespace(), it.name()));
         match node.tag_name().namespace() {
             Some(BPMN) => check_standard(report, node),
-            Some(ZEEBE) => check_static_text(report, node),
+            Some(ZEEBE) if is_todo(node) => refuse_todo(report, node),
+            Some(ZEEBE) if !is_for_worker(node) => check_static_text(report, node),
             _ => {}
         }
     }
+}
+
+pub(crate) fn is_todo(node: Node<'_>) -> bool {
+    node.has_tag_name((ZEEBE, "property")) && node.attribute("name") == Some(TODO_PROPERTY)
+}
+
+pub(crate) fn refuse_todo(report: &mut Report, property: Node<'_>) {
+    let text = property.attribute("value").unwrap_or_default();
+    report.refuse_deployment(
+        property,
+        format!("{text}; then delete this `{TODO_PROPERTY}` property"),
+    );
+}
+
+/// Whether it is a header whose expression the worker evaluates.
+fn is_for_worker(node: Node<'_>) -> bool {
+    let mut definitions =
+        node.ancestors().nth(3).into_iter().flat_map(|it| extensions(it, "taskDefinition"));
+    node.tag_name().name() == "header"
+        && (node.attribute("key").is_some_and(|key| CODE_HEADERS.contains(&key))
+            || definitions.any(|it| it.attribute("type") == Some(ADAPTER)))
 }
 
 /// Parts of BPMN that Camunda 7 runs, and that are not read here.
@@ -145,9 +177,7 @@ fn check_static_text(report: &mut Report, node: Node<'_>) {
     let name = node.tag_name().name();
     for attribute in node.attributes() {
         let text = attribute.value().trim();
-        let has_juel = ["${", "#{"]
-            .iter()
-            .any(|open| text.split_once(open).is_some_and(|(_, rest)| rest.contains('}')));
+        let has_juel = skep_feel::translate::has_juel(text);
         let is_reported = name != "header" && skep_feel::translate::is_braced(text);
         if has_juel && !is_reported && !text.starts_with('=') && name != "property" {
             let instead = if name == "header" {

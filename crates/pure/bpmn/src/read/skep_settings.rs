@@ -56,6 +56,7 @@ pub(crate) fn of_element(
                 Err(_) => refuse_value(report, property, name, "true or false", value),
             },
             VARIABLE_HISTORY if is_process => {}
+            crate::TODO_PROPERTY => {}
             _ => warn_ignored(report, property, "property", name),
         }
     }

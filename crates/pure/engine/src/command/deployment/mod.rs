@@ -59,7 +59,10 @@ pub(super) fn create(
             return Err(rejection);
         }
     };
-    let mut warnings = resources.warnings();
+    // An import deploys its files one after the other, and checks the references of each instance.
+    let missing =
+        value.import.is_none().then(|| references::missing(context, &value.tenant_id, &resources));
+    let mut warnings = resources.warnings(&missing.unwrap_or_default());
     if value.import.is_some() {
         warnings.extend(imported::warnings(context, &resources, &record));
     }

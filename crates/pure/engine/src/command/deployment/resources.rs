@@ -25,15 +25,17 @@ pub(super) struct Resources<'a> {
 }
 
 impl Resources<'_> {
-    /// Validation warnings, each with its file name. They do not prevent the deployment.
-    pub(super) fn warnings(&self) -> Vec<String> {
+    /// Validation warnings and these others, each with its file name. They do not prevent the deployment.
+    pub(super) fn warnings(&self, others: &[(&ResourceRecord, Violation)]) -> Vec<String> {
         let processes = self.processes.iter().map(|(file, it)| (*file, it.warnings.as_slice()));
         let graphs = self.graphs.iter().map(|graph| (graph.resource, graph.warnings.as_slice()));
         let of_file = |(file, warnings): (&ResourceRecord, &[Violation])| {
             let told = |it: &Violation| format!("'{}': {}", file.name, it.told());
             warnings.iter().map(told).collect::<Vec<_>>()
         };
-        let mut warnings: Vec<String> = processes.chain(graphs).flat_map(of_file).collect();
+        let others = others.iter().map(|(file, it)| (*file, std::slice::from_ref(it)));
+        let mut warnings: Vec<String> =
+            processes.chain(graphs).chain(others).flat_map(of_file).collect();
         let mut bytes = 0;
         let fits = |warning: &&String| {
             bytes += warning.len();

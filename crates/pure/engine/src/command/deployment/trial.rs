@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_bpmn::Violation;
-use skep_bpmn::deadlock::DeadlockCheck;
+use skep_bpmn::analysis::Analysis;
 use skep_protocol::{Command, DeploymentIntent, DeploymentRecord, NO_KEY, Payload, ResourceRecord};
 
 use super::refusal::{Reason, Refusal};
@@ -65,13 +65,15 @@ pub fn try_deployment(files: &[ResourceRecord], now_ms: i64) -> Vec<Trial> {
             trial.warnings.extend_from_slice(warnings);
         }
     }
-    // A real deployment leaves this search to the gateway: it must not delay the partition.
+    // A real deployment leaves the analysis to the gateway: it must not delay the partition.
+    let by_id: BTreeMap<&str, _> =
+        resources.processes.iter().map(|(_, it)| (&*it.id, it)).collect();
     for processes in resources.processes.chunk_by(|one, other| std::ptr::eq(one.0, other.0)) {
-        let mut check = DeadlockCheck::default();
+        let mut analysis = Analysis::default();
         for (file, process) in processes {
             let Some(trial) = place(file).and_then(|at| trials.get_mut(at)) else { continue };
             if trial.refusals.is_empty() {
-                trial.warnings.extend(check.warnings(process));
+                trial.warnings.extend(analysis.warnings(process, &|id| by_id.get(id).copied()));
             }
         }
     }

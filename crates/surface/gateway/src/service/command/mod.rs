@@ -4,9 +4,9 @@
 //! reach the client verbatim.
 
 mod agents;
+mod analysis;
 mod batch_operations;
 mod batch_pages;
-mod deadlocks;
 mod decision_instances;
 mod evaluation;
 mod instances;

@@ -6,7 +6,7 @@ use skep_protocol::{
 };
 
 use super::FIRST_PARTITION;
-use super::deadlocks::DeadlockSearch;
+use super::analysis::RunningAnalysis;
 use crate::error::{GatewayError, Result};
 use crate::limits::DEPLOYMENT_RESOURCES_MAX;
 use crate::service::{Scope, validate};
@@ -60,7 +60,7 @@ impl Scope {
         for resource in &resources {
             validate::name("the name of a resource", &resource.name)?;
         }
-        let deadlocks = DeadlockSearch::start(&resources);
+        let analysis = RunningAnalysis::start(&resources);
         let record = DeploymentRecord {
             resources,
             awaits_all_partitions: wait_for == WaitFor::AllPartitions,
@@ -74,7 +74,7 @@ impl Scope {
                 if deployed.deployment_key == NO_KEY {
                     deployed.deployment_key = accepted.key;
                 }
-                deployed.warnings.extend(deadlocks.warnings().await);
+                deployed.warnings.extend(analysis.warnings().await);
                 Ok(deployed)
             }
             _ => Err(GatewayError::unexpected_response("DEPLOYMENT CREATE")),

@@ -1,18 +1,20 @@
-//! Deadlock warnings of a deployment. The gateway searches while the partition deploys, so no command waits for it.
+//! The static analysis of a deployment. The gateway runs it while the partition deploys, so no command waits for it.
 
-use skep_bpmn::deadlock::DeadlockCheck;
+use std::collections::BTreeMap;
+
+use skep_bpmn::analysis::Analysis;
 use skep_protocol::ResourceRecord;
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 
-use crate::limits::{DEADLOCK_SEARCHES_MAX, DEADLOCK_WAIT_MAX, DEADLOCK_WARNINGS_BYTES_MAX};
+use crate::limits::{ANALYSES_MAX, ANALYSIS_WAIT_MAX, ANALYSIS_WARNINGS_BYTES_MAX};
 
-static RUNNING: Semaphore = Semaphore::const_new(DEADLOCK_SEARCHES_MAX);
+static RUNNING: Semaphore = Semaphore::const_new(ANALYSES_MAX);
 
-/// The search in the files of one deployment. Dropping it cancels a search that has not started.
-pub(super) struct DeadlockSearch(Option<JoinHandle<Option<Vec<String>>>>);
+/// The analysis of the files of one deployment. Dropping it cancels one that has not started.
+pub(super) struct RunningAnalysis(Option<JoinHandle<Option<Vec<String>>>>);
 
-impl DeadlockSearch {
+impl RunningAnalysis {
     pub(super) fn start(resources: &[ResourceRecord]) -> Self {
         let files: Vec<ResourceRecord> =
             resources.iter().filter(|it| is_bpmn(it)).cloned().collect();
@@ -30,16 +32,16 @@ impl DeadlockSearch {
     /// Never fails: the files are deployed by now.
     pub(super) async fn warnings(mut self) -> Vec<String> {
         let Some(task) = &mut self.0 else { return Vec::new() };
-        match tokio::time::timeout(DEADLOCK_WAIT_MAX, task).await {
+        match tokio::time::timeout(ANALYSIS_WAIT_MAX, task).await {
             Ok(Ok(Some(warnings))) => warnings,
             _ => {
-                vec!["the deadlock search was cut short; run `skep lint` on these files".to_owned()]
+                vec!["the analysis was cut short; run `skep lint` on these files".to_owned()]
             }
         }
     }
 }
 
-impl Drop for DeadlockSearch {
+impl Drop for RunningAnalysis {
     fn drop(&mut self) {
         if let Some(task) = &self.0 {
             task.abort();
@@ -54,28 +56,27 @@ fn is_bpmn(file: &ResourceRecord) -> bool {
 
 /// The warnings in the format of the engine's. An invalid file has none, because the engine rejects it.
 fn search(files: &[ResourceRecord]) -> Vec<String> {
-    let (mut check, mut warnings) = (DeadlockCheck::default(), Vec::new());
+    let parse = |file: &ResourceRecord| skep_bpmn::parse(&skep_text::xml(&file.content).ok()?).ok();
+    let parsed: Vec<_> = files.iter().filter_map(|file| Some((file, parse(file)?))).collect();
+    let by_id: BTreeMap<&str, _> =
+        parsed.iter().flat_map(|it| &it.1).map(|it| (&*it.id, it)).collect();
+    let (mut analysis, mut warnings) = (Analysis::default(), Vec::new());
     let (mut bytes, mut omitted) = (0_usize, 0_usize);
-    for file in files {
-        let Ok(text) = skep_text::xml(&file.content) else { continue };
-        // Most files have no join, and need no second parse.
-        if !text.contains("parallelGateway") && !text.contains("inclusiveGateway") {
-            continue;
-        }
-        for process in skep_bpmn::parse(&text).unwrap_or_default() {
-            for warning in check.warnings(&process) {
-                let warning = format!("'{}': {}", file.name, warning.told());
-                bytes += warning.len();
-                if bytes <= DEADLOCK_WARNINGS_BYTES_MAX {
-                    warnings.push(warning);
-                } else {
-                    omitted += 1;
-                }
+    for (file, process) in
+        parsed.iter().flat_map(|(file, all)| all.iter().map(move |it| (file, it)))
+    {
+        for warning in analysis.warnings(process, &|id| by_id.get(id).copied()) {
+            let warning = format!("'{}': {}", file.name, warning.told());
+            bytes += warning.len();
+            if bytes <= ANALYSIS_WARNINGS_BYTES_MAX {
+                warnings.push(warning);
+            } else {
+                omitted += 1;
             }
         }
     }
     if omitted > 0 {
-        warnings.push(format!("and {omitted} more deadlock warnings; `skep lint` lists them all"));
+        warnings.push(format!("and {omitted} more warnings; `skep lint` lists them all"));
     }
     warnings
 }
