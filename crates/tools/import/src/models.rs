@@ -1,12 +1,15 @@
 //! The parsed processes of deployments, and the definitions that they can refer to.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use skep_bpmn::Process;
+use skep_bpmn::analysis::Analysis;
+use skep_bpmn::analysis::uses::{self, ReferenceKind};
 use skep_bpmn::model::{Binding, Element, ElementKind, EventDefinition, Form, Value};
+use skep_bpmn::{Process, Violation};
 use skep_rest_model::hierarchy::{
     DefinitionType, DefinitionVersion, HierarchyProcess, VersionedDeployment, VersionedResource,
 };
@@ -51,22 +54,20 @@ pub(crate) type Reference<'a> = (DefinitionType, &'a Value, &'a Binding);
 
 /// The process or decision that an element calls, or the form of a user task.
 pub(crate) fn reference(element: &Element) -> Option<Reference<'_>> {
-    match &element.kind {
-        ElementKind::CallActivity(it) => {
-            Some((DefinitionType::Process, &it.process_id, &it.binding))
-        }
-        ElementKind::BusinessRuleTaskDecision(it) => {
-            Some((DefinitionType::Decision, &it.decision_id, &it.binding))
-        }
-        ElementKind::UserTask(task) => form_reference(task.details.form.as_ref()?),
-        ElementKind::UserTaskJob(details) => form_reference(details.form.as_ref()?),
-        _ => None,
-    }
+    uses::reference(element).map(typed)
 }
 
 pub(crate) fn form_reference(form: &Form) -> Option<Reference<'_>> {
-    let Form::Deployed { id, binding } = form else { return None };
-    Some((DefinitionType::Form, id, binding))
+    uses::form_reference(form).map(typed)
+}
+
+fn typed(reference: uses::Reference<'_>) -> Reference<'_> {
+    let kind = match reference.kind {
+        ReferenceKind::Process => DefinitionType::Process,
+        ReferenceKind::Decision => DefinitionType::Decision,
+        ReferenceKind::Form => DefinitionType::Form,
+    };
+    (kind, reference.id, reference.binding)
 }
 
 pub(crate) fn version(r#type: DefinitionType, id: &str, version: u32) -> DefinitionVersion {
@@ -96,9 +97,16 @@ pub(crate) struct Version {
     /// The ordinal of the request of this run that has created it.
     created_by: Option<usize>,
     pub(crate) is_deleted: bool,
+    warnings: OnceCell<Vec<Violation>>,
 }
 
 impl Version {
+    /// The findings of `skep lint`'s analysis in its process.
+    pub(crate) fn warnings(&self) -> &[Violation] {
+        let analyse = |process| Analysis::default().warnings(process, &|_| None);
+        self.warnings.get_or_init(|| self.process.as_deref().map(analyse).unwrap_or_default())
+    }
+
     /// Whether the binding `deployment` finds the other. A duplicate stays in the deployment that created it.
     pub(crate) fn is_deployed_with(&self, other: &Self) -> bool {
         self.created_by == other.created_by
@@ -153,6 +161,7 @@ impl Definitions {
                     deployments: Vec::new(),
                     created_by: None,
                     is_deleted,
+                    warnings: OnceCell::new(),
                 }
             });
             version.deployments.push(self.deployments);

@@ -8,6 +8,7 @@ mod catalog;
 mod convert;
 mod facts;
 mod identity;
+mod instance_ids;
 mod java;
 mod mapping;
 mod models;

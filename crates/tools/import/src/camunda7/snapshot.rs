@@ -45,6 +45,8 @@ pub(super) struct Snapshot {
     pub(super) calls: BTreeMap<String, String>,
     /// Warnings about its comments and attachments, which are not imported.
     pub(super) left_out: Vec<String>,
+    /// The names of the variables that hold the id of a running instance.
+    pub(super) id_variables: BTreeSet<String>,
 }
 
 /// By the id of the process instance. One that has ended is missing.
@@ -95,6 +97,7 @@ impl Reader<'_> {
             called.retain(|id| !all.contains_key(id));
             level = called;
         }
+        super::instance_ids::mark(self.api, &mut all)?;
         Ok(all)
     }
 
@@ -149,6 +152,7 @@ impl Reader<'_> {
                 history: Vec::new(),
                 calls: BTreeMap::new(),
                 left_out: Vec::new(),
+                id_variables: BTreeSet::new(),
             };
             snapshots.insert(id, Ok(snapshot));
         }

@@ -43,7 +43,7 @@ const HOLDS_EVENT: &str = ". It is suspended, and may hold a result that the API
 pub(super) struct Converter<'a> {
     pub(super) snapshot: &'a Snapshot,
     pub(super) tree: &'a Tree,
-    definitions: &'a Definitions,
+    pub(super) definitions: &'a Definitions,
     /// All process instances of a hierarchy add to them.
     pub(super) notes: &'a mut Notes,
 }

@@ -155,6 +155,11 @@ pub(super) fn waiting(
             let left = taken.checked_sub(consumed);
             let left =
                 left.ok_or_else(|| ambiguous("it was modified, or its history is incomplete"))?;
+            if left > 0 && !has_led_to_join(converter, scope, flow) {
+                return Err(ambiguous(
+                    "an element before it has completed in a model with other sequence flows",
+                ));
+            }
             let token =
                 HierarchyToken { gateway_id: gateway.id.to_string(), flow_id: flow.id.to_string() };
             tokens.extend(std::iter::repeat_n(token, left));
@@ -177,6 +182,24 @@ pub(super) fn waiting(
         }
     }
     Ok(tokens)
+}
+
+/// Whether every completion of a flow's source has sent its token to this join, also those before a migration.
+fn has_led_to_join(converter: &Converter<'_>, scope: &Node, flow: &SequenceFlow) -> bool {
+    let tree = converter.tree;
+    let (source, join) = (tree.process.element(flow.source), tree.process.element(flow.target));
+    let completed =
+        tree.children(scope.key).filter(|it| it.index == flow.source && it.is_completed());
+    completed.map(|it| it.row.process_definition_key).all(|key| {
+        let leads = |old: &Process| {
+            let Some((_, element)) = old.find(&source.id) else { return false };
+            let mut targets =
+                flows(old, &element.outgoing).into_iter().map(|it| old.element(it.target));
+            chooses(element) == chooses(source) && targets.any(|it| it.id == join.id && is_join(it))
+        };
+        key == tree.instance.process_definition_key
+            || converter.definitions.processes.get(&key).is_some_and(|it| leads(it))
+    })
 }
 
 /// A source that lags may have the end of an element and not yet its successor, whose token would be lost.

@@ -2,10 +2,10 @@
 
 use std::cell::Cell;
 
+use skep_bpmn::analysis::uses::Expected;
 use skep_feel::{Evaluation, Expression, Value, Variables, WarningKind};
 
 use super::Check;
-use super::uses::Expected;
 
 pub(super) struct Evaluated {
     /// The error continues the sentence "the expression ...".

@@ -4,7 +4,6 @@ mod evaluate;
 pub(crate) mod numbers;
 #[cfg(test)]
 mod tests;
-mod uses;
 mod walk;
 
 use std::cell::RefCell;

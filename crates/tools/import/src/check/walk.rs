@@ -6,16 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use skep_bpmn::Process;
-use skep_bpmn::model::{
-    Binding, Element, ElementIndex, ElementKind, EventDefinition, Mapping, Value as Attribute,
-};
+use skep_bpmn::analysis::uses::{self, Expected, Uses, may_set_variables, outputs};
+use skep_bpmn::model::{Binding, Element, ElementIndex, ElementKind, Mapping, Value as Attribute};
 use skep_engine::limits::JOBS_RESPONSE_BYTES_MAX;
-use skep_feel::{Expression, Value};
+use skep_feel::{Expression, Value, WarningKind};
 use skep_rest_model::hierarchy::ElementState;
 
 use super::Check;
 use super::evaluate::{Evaluated, evaluate};
-use super::uses::{Expected, Uses, may_set_variables, outputs};
 use crate::limits::{CHECKED_CALL_DEPTH_MAX, SHOWN_VALUE_CHARS_MAX};
 use crate::models::{Reference, Version, reference, throws_compensation};
 
@@ -68,6 +66,10 @@ fn targets(mappings: &[Mapping]) -> impl Iterator<Item = &str> {
     mappings.iter().filter_map(|it| it.target.first()).map(|name| &**name)
 }
 
+fn shown(expression: &Expression) -> String {
+    expression.text().trim().chars().take(SHOWN_VALUE_CHARS_MAX).collect()
+}
+
 /// The variables that the activation of an element adds to its scope.
 fn locals(element: &Element) -> impl Iterator<Item = &str> {
     let item = element.multi_instance.iter().filter_map(|it| it.input_element.as_deref());
@@ -79,17 +81,7 @@ fn jump_targets(process: &Process, element: &Element) -> Vec<ElementIndex> {
     if throws_compensation(element) {
         return process.elements.iter().filter_map(|it| it.compensation_handler).collect();
     }
-    let ElementKind::IntermediateThrowEvent(EventDefinition::Link { name }) = &element.kind else {
-        return Vec::new();
-    };
-    let catches = |it: &Element| match &it.kind {
-        ElementKind::IntermediateCatchEvent(EventDefinition::Link { name: caught }) => {
-            caught == name && it.scope == element.scope
-        }
-        _ => false,
-    };
-    let all = (0..).map(ElementIndex).zip(&process.elements);
-    all.filter(|it| catches(it.1)).map(|it| it.0).collect()
+    uses::link_target(process, element).into_iter().collect()
 }
 
 impl<'a, 'b> Walk<'a, 'b> {
@@ -159,7 +151,9 @@ impl<'a, 'b> Walk<'a, 'b> {
                 let element = self.process.element(token.element);
                 if !is_judged {
                     self.written.extend(outputs(element));
-                } else if !token.is_leaving {
+                } else if token.is_leaving {
+                    self.check_completion(element);
+                } else {
                     self.check_activation(element, token);
                 }
                 open.extend(match token.is_leaving {
@@ -256,6 +250,10 @@ impl<'a, 'b> Walk<'a, 'b> {
 
     fn check_activation(&mut self, element: &'a Element, token: Token) {
         let (process, all) = (self.process, usize::MAX);
+        let warnings = self.version.warnings().iter().filter(|it| *it.element_id == *element.id);
+        let described =
+            warnings.map(|it| format!("'{}' in '{}': {}", element.id, process.id, it.reason));
+        self.check.found.warnings.extend(described);
         let has_item = element.multi_instance.as_ref().is_some_and(|it| it.input_element.is_some());
         if let Some(it) = &element.multi_instance {
             self.judge(element, token, &it.input_collection, Expected::List, 0);
@@ -283,6 +281,29 @@ impl<'a, 'b> Walk<'a, 'b> {
         if let Some(reference) = reference(element) {
             self.check_reference(element, token, reference);
         }
+    }
+
+    /// The variables at that time are unknown, so only the model is checked.
+    fn check_completion(&mut self, element: &'a Element) {
+        let outputs = element.outputs.iter().filter_map(|it| match &it.source {
+            Attribute::Expression(it) => Some(it),
+            Attribute::Static(_) => None,
+        });
+        let collected =
+            element.multi_instance.iter().flat_map(|it| &it.output).map(|it| &it.element);
+        for expression in outputs.chain(collected).chain(uses::conditions(self.process, element)) {
+            self.check_functions(element, expression);
+        }
+    }
+
+    /// Reports a call of a function that does not exist, which no variable can repair. Returns whether it has none.
+    fn check_functions(&mut self, element: &Element, expression: &Expression) -> bool {
+        let findings = expression.lint(&|_| false);
+        let unknown = findings.iter().find(|it| it.kind == WarningKind::NoFunctionFound);
+        if let Some(warning) = unknown {
+            self.report(element, &format!("has the expression `{}`: {warning}", shown(expression)));
+        }
+        unknown.is_none()
     }
 
     fn check_size(&mut self, element: &Element, scope: Option<usize>) {
@@ -370,6 +391,7 @@ impl<'a, 'b> Walk<'a, 'b> {
         expected: Expected,
         own: usize,
     ) -> Option<Value> {
+        self.check_functions(element, expression).then_some(())?;
         let is_set_later = |name: &str| {
             let mut locals =
                 self.scopes(element, token).flat_map(locals).chain(locals(element).take(own));
@@ -379,7 +401,7 @@ impl<'a, 'b> Walk<'a, 'b> {
         if names().any(is_set_later) {
             return None;
         }
-        let text: String = expression.text().trim().chars().take(SHOWN_VALUE_CHARS_MAX).collect();
+        let text = shown(expression);
         let is_passed_on = |name: &str| {
             expected == Expected::Any
                 && text == name

@@ -134,6 +134,7 @@ impl<'a> Converter<'a> {
         self.add_tokens();
         self.add_continuations()?;
         self.note_other_incidents();
+        self.note_instance_ids();
         let mut compensations = self.open_compensations(&mut detached)?;
         compensations.extend(self.running_compensations()?);
         for name in detached.values().flat_map(BTreeMap::keys) {

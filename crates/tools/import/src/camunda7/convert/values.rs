@@ -98,6 +98,7 @@ impl Converter<'_> {
             "File" => "file",
             _ => "byte array",
         };
+        let remedy = if kind == "Object" { format!(", because it {cause}") } else { String::new() };
         match self.values.binary_variables {
             _ if self.values.mappings.has(name) => {
                 if kind == "Object" {
@@ -113,11 +114,11 @@ impl Converter<'_> {
                 )));
             }
             BinaryVariables::Omit => {
-                self.alter(name, format!("the {what} '{name}' is left out"));
+                self.alter(name, format!("the {what} '{name}' is left out{remedy}"));
                 return Ok(None);
             }
             BinaryVariables::Base64 => {
-                self.alter(name, format!("the {what} '{name}' becomes Base64 text"))
+                self.alter(name, format!("the {what} '{name}' becomes Base64 text{remedy}"))
             }
         }
         let content = self.snapshot.contents.get(&variable.id);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use skep_bpmn::model::{Element, EventDefinition};
 use skep_rest_model::hierarchy::RawObject;
 
 use super::Converter;
@@ -81,6 +82,29 @@ impl<'a> Converter<'a> {
         }
         self.notes.derived.insert(format!("scope of the variable '{name}'"));
         parent
+    }
+
+    /// A worker of Skep knows only the new key of an instance.
+    pub(super) fn note_instance_ids(&mut self) {
+        for name in self.snapshot.id_variables.iter().filter(|it| !self.values.mappings.has(it)) {
+            let correlates = |it: &&Element| match it.kind.event() {
+                Some(EventDefinition::Message(message)) => {
+                    message.correlation_key.iter().any(|key| !key.paths_into(name).is_empty())
+                }
+                _ => false,
+            };
+            let text = format!(
+                "the variable '{name}' holds the source's id of an instance, whose copy gets a new key"
+            );
+            match self.model.elements.iter().find(correlates) {
+                Some(event) => _ = self.notes.risks.insert(format!(
+                    "{text}, so '{}' misses a message that is sent with that key. Correlate by a business key, or let \
+                     the sender look up the old id",
+                    event.id
+                )),
+                None => self.warn(text),
+            }
+        }
     }
 
     fn is_running_body(&self, at: usize) -> bool {
