@@ -40,4 +40,4 @@ pub use build::{Built, Kind, build};
 pub use control::{Control, LastError, Phase, Report, Wish};
 pub use record::{RecordWriter, append_value};
 pub use repeat::{read_batch, repeat_commands};
-pub use sink::pull::{LedElsewhere, Records};
+pub use sink::pull::{Cursor, LedElsewhere, Records};

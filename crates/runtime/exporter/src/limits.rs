@@ -81,3 +81,7 @@ pub const MASKED_DEPTH_MAX: usize = skep_feel::limits::VALUE_DEPTH_MAX as usize 
 
 /// Nesting of a record in a management response, in levels: parsers commonly stop at 128. A deeper one is a string.
 pub const SHOWN_DEPTH_MAX: usize = 100;
+
+/// Bytes of records that a pull consumer may read ahead of its acknowledgement, for each partition. The leader keeps them in
+/// memory. Exporters flush their buffers at about 10 MB.
+pub(crate) const PULL_UNACKNOWLEDGED_BYTES_MAX: usize = 32 * 1024 * 1024;

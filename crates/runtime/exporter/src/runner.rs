@@ -5,6 +5,7 @@ mod redelivery;
 mod rejection;
 mod request;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -79,6 +80,13 @@ impl<T: Target> Reader for Exporter<T> {
     }
 }
 
+/// A place that is acknowledged, with its note, once the sink has confirmed an export position.
+struct Deferred {
+    position: u64,
+    place: Place,
+    note: bytes::Bytes,
+}
+
 /// One partition's records on their way out.
 struct Run<S> {
     plan: Arc<Plan>,
@@ -91,6 +99,8 @@ struct Run<S> {
     /// What is before it is in the batch, or needs nothing more.
     place: Place,
     progress: Progress,
+    /// Acknowledgements that wait for the sink's confirmation, in order.
+    deferred: VecDeque<Deferred>,
     batch: Batch,
     /// When the batch is sent, full or not.
     due: Option<Instant>,
@@ -124,6 +134,7 @@ impl<S: Sink> Run<S> {
             timelines: feed.timelines(),
             feed,
             plan,
+            deferred: VecDeque::new(),
             batch: Batch::default(),
             due: None,
             reported_gap: None,
@@ -171,12 +182,14 @@ impl<S: Sink> Run<S> {
     fn obey(&mut self, wish: &Wish) {
         if wish.resets > self.progress.resets {
             self.progress.resets = wish.resets;
+            self.deferred.clear();
             self.again_to = self.again_to.max(self.feed.acknowledged());
             self.begin_at(Place::default());
         }
         let skip_to = wish.skip_to.get(&self.partition).copied().unwrap_or(0);
         if skip_to > self.skip_to {
             self.skip_to = skip_to;
+            self.sink.discard(skip_to);
             self.batch.cut(self.plan.batch);
             let skipped = self.batch.skip_to(skip_to);
             self.status.skipped(skipped);
@@ -196,10 +209,32 @@ impl<S: Sink> Run<S> {
 
     /// Everything before the place has arrived, is a committed dead letter, or is not wanted.
     fn acknowledge(&mut self) {
-        let is_safe = self.dead_letters.lock().is_committed();
-        if is_safe && self.place >= self.again_to && self.place > self.feed.acknowledged() {
+        let Some(unconfirmed) = self.sink.unconfirmed() else { return self.release() };
+        let is_confirmed = |it: &mut Deferred| it.position < *unconfirmed.start();
+        if let Some(it) = std::iter::from_fn(|| self.deferred.pop_front_if(is_confirmed)).last() {
+            self.feed.acknowledge_noting(it.place, it.note);
+        }
+        if self.may_acknowledge() {
+            let (position, note) = (*unconfirmed.end(), self.progress.to_note());
+            self.deferred.pop_back_if(|it| it.position == position);
+            self.deferred.push_back(Deferred { position, place: self.place, note });
+        }
+    }
+
+    /// Acknowledges the place without waiting for the sink.
+    fn release(&mut self) {
+        self.deferred.clear();
+        if self.sink.unconfirmed().is_some() {
+            self.sink.discard(u64::MAX);
+        }
+        if self.may_acknowledge() {
             self.feed.acknowledge_noting(self.place, self.progress.to_note());
         }
+    }
+
+    fn may_acknowledge(&self) -> bool {
+        let is_safe = self.dead_letters.lock().is_committed();
+        is_safe && self.place >= self.again_to && self.place > self.feed.acknowledged()
     }
 
     fn report(&mut self, phase: Phase) {
@@ -209,7 +244,7 @@ impl<S: Sink> Run<S> {
     /// A disabled exporter needs no log.
     async fn let_go(&mut self) {
         self.begin_at(self.place.max(self.feed.committed()));
-        self.acknowledge();
+        self.release();
         self.report(Phase::Disabled);
         let file_due = self.file_due();
         tokio::select! {
@@ -242,6 +277,9 @@ impl<S: Sink> Run<S> {
             .batch
             .first()
             .map_or(self.place.position + 1, |it| self.timelines.log_position(it.position));
+        if !self.deferred.is_empty() {
+            first = self.feed.acknowledged().position + 1;
+        }
         // The report of an earlier gap has not arrived either.
         if let Some(gap) = self.reported_gap.take().filter(|gap| gap.last >= first) {
             self.progress.miss(gap.first, gap.last);
@@ -251,12 +289,12 @@ impl<S: Sink> Run<S> {
         self.progress.miss(first, end.position);
         self.again_to = Place::default();
         self.begin_at(end);
-        self.acknowledge();
+        self.release();
     }
 
     async fn export(&mut self, acknowledges: bool) {
         if !self.batch.has_unsent() {
-            let is_steered = self.gather().await;
+            let is_steered = self.gather(acknowledges).await;
             if is_steered {
                 return;
             }
@@ -279,7 +317,7 @@ impl<S: Sink> Run<S> {
 
     /// Fills the batch until it is full or due, and until there is something that can be acknowledged; true when an
     /// operator wants something else meanwhile.
-    async fn gather(&mut self) -> bool {
+    async fn gather(&mut self, acknowledges: bool) -> bool {
         self.report(Phase::Exporting);
         self.add_missing();
         if !self.batch.is_empty() {
@@ -287,11 +325,14 @@ impl<S: Sink> Run<S> {
         }
         while !self.batch.is_full(self.plan.batch) {
             let (due, file_due) = (self.due, self.file_due());
+            let awaited = self.deferred.front().filter(|_| acknowledges && self.batch.is_empty());
+            let confirmed = self.sink.confirmed(awaited.map_or(0, |it| it.position));
             let news = tokio::select! {
                 biased;
                 () = self.dead_letters.requested.notified() => return true,
                 news = self.feed.next(self.place) => news,
                 () = when_due(due) => return false,
+                () = confirmed, if awaited.is_some() => return true,
                 _ = self.wishes.changed() => return true,
                 () = when_due(file_due) => return true,
             };

@@ -59,7 +59,7 @@ impl PullRecords for Pull {
         &self,
         exporter: Option<&str>,
         partition: PartitionId,
-        position: u64,
+        (acknowledged, read): (u64, u64),
         log_end: u64,
         wait: Duration,
     ) -> Pulled {
@@ -76,10 +76,11 @@ impl PullRecords for Pull {
         let Some(end) = records.export_position(partition, log_end) else {
             return Pulled::LedElsewhere;
         };
-        if position > end {
+        if read > end {
             return Pulled::BeyondEnd(end);
         }
-        let lines = records.after(partition, position, wait).await;
+        let lines =
+            records.after(partition, skep_exporter::Cursor { acknowledged, read }, wait).await;
         lines.map_or(Pulled::LedElsewhere, Pulled::Lines)
     }
 }

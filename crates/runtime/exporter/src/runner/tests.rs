@@ -1,6 +1,7 @@
 //! A runner over a log and a system that the test holds.
 
 mod dead_letters;
+mod read_ahead;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -283,6 +284,10 @@ impl Stand {
     }
 
     fn start(&self) -> tokio::task::JoinHandle<()> {
+        self.start_with(self.system.clone())
+    }
+
+    fn start_with(&self, target: impl Target) -> tokio::task::JoinHandle<()> {
         let mut arguments = Arguments::default();
         for (name, value) in &self.settings {
             let argument = Argument { place: (*name).to_owned(), value: (*value).to_owned() };
@@ -290,7 +295,7 @@ impl Stand {
         }
         let plan = Plan::take("test", "8.9.0", &mut arguments, "", Duration::ZERO);
         let plan = plan.expect("settings that make sense");
-        let exporter = Exporter::new(plan, self.system.clone(), self.control.clone());
+        let exporter = Exporter::new(plan, target, self.control.clone());
         tokio::spawn(exporter.read(Box::new(self.log.clone())))
     }
 

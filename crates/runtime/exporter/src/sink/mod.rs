@@ -8,6 +8,7 @@ pub(crate) mod pull;
 pub(crate) mod webhook;
 
 use std::future::Future;
+use std::ops::RangeInclusive;
 
 use skep_feed::Timelines;
 use skep_http::tls::Roots;
@@ -96,6 +97,19 @@ pub(crate) trait Sink: Send {
         &mut self,
         part: Part<'_>,
     ) -> impl Future<Output = Result<Vec<Refused>, SinkError>> + Send;
+
+    /// The export positions that it has accepted, and may still lose. Their log is retained.
+    fn unconfirmed(&self) -> Option<RangeInclusive<u64>> {
+        None
+    }
+
+    /// Waits until nothing up to this export position is [unconfirmed](Self::unconfirmed).
+    fn confirmed(&self, _position: u64) -> impl Future<Output = ()> + Send {
+        std::future::ready(())
+    }
+
+    /// Gives up the unconfirmed records up to this export position, because they are skipped or dropped.
+    fn discard(&mut self, _position: u64) {}
 
     /// The earliest time for the next attempt, if the last response named one.
     fn retry_at(&self) -> Option<Instant> {

@@ -37,6 +37,9 @@ requests! {
         pub partition: u32,
         #[serde(default)]
         pub after: u64,
+        /// Skips the records up to this position without acknowledging them.
+        #[serde(default)]
+        pub read_after: u64,
         pub exporter: Option<String>,
         #[serde(default)]
         pub wait_ms: u64,

@@ -33,12 +33,12 @@ pub enum Pulled {
 /// The source of pulled records.
 #[async_trait]
 pub trait PullRecords: Send + Sync {
-    /// The records after a position. This acknowledges the log up to that position.
+    /// The records after the second position. This acknowledges the log up to the first, which is not greater.
     async fn after(
         &self,
         exporter: Option<&str>,
         partition: PartitionId,
-        position: u64,
+        positions: (u64, u64),
         log_end: u64,
         wait: Duration,
     ) -> Pulled;
@@ -49,16 +49,17 @@ pub(super) async fn after(
     management: Management,
     Query(asked): Query<PullQuery>,
 ) -> Result<Response, Problem> {
-    let PullQuery { partition, after, exporter, wait_ms } = asked;
+    let PullQuery { partition, after, read_after, exporter, wait_ms } = asked;
+    let read = read_after.max(after);
     let backend = management.node();
     let replicas = backend.replicas();
     let last = replicas.iter().find(|replica| replica.status.id == partition);
     let last = last.map_or(0, |replica| replica.status.last_position);
     let Some(records) = management.records() else { return Err(elsewhere(&management, partition)) };
     let wait = Duration::from_millis(wait_ms.min(WAIT_MS_MAX));
-    match records.after(exporter.as_deref(), partition, after, last, wait).await {
+    match records.after(exporter.as_deref(), partition, (after, read), last, wait).await {
         Pulled::BeyondEnd(last) => Err(Problem::bad_request(format!(
-            "Expected a position of partition {partition}, which ends at {last}, but found after={after}; \
+            "Expected a position of partition {partition}, which ends at {last}, but found after={read}; \
              that would acknowledge records that do not exist yet"
         ))),
         Pulled::Lines(lines) => {

@@ -133,7 +133,7 @@ struct Records {
 
 #[async_trait]
 impl PullRecords for Records {
-    async fn after(&self, _: Option<&str>, _: u32, _: u64, _: u64, _: Duration) -> Pulled {
+    async fn after(&self, _: Option<&str>, _: u32, _: (u64, u64), _: u64, _: Duration) -> Pulled {
         self.is_asked.notify_one();
         self.has_record.notified().await;
         Pulled::Lines(r#"{"position":1}"#.into())

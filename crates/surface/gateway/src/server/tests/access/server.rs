@@ -39,7 +39,14 @@ struct Calls(Mutex<Vec<String>>);
 
 #[async_trait]
 impl PullRecords for Calls {
-    async fn after(&self, _: Option<&str>, _: PartitionId, at: u64, _: u64, _: Duration) -> Pulled {
+    async fn after(
+        &self,
+        _: Option<&str>,
+        _: PartitionId,
+        (at, _): (u64, u64),
+        _: u64,
+        _: Duration,
+    ) -> Pulled {
         self.0.lock().push(format!("acknowledged {at}"));
         Pulled::Lines("{}\n".into())
     }
