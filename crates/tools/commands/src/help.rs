@@ -27,10 +27,8 @@ const GROUPS: &[Group] = &[
     ("Stop and resume", &["suspend", "pause", "resume", "cancel", "delete"]),
     ("Work on jobs and user tasks", &["activate", "complete", "fail", "throw", "assign"]),
     ("Run servers", &["demo", "serve", "gateway", "connectors", "config", "health"]),
-    (
-        "Operate a cluster",
-        &["cluster", "exporters", "backup", "restore", "recover", "export", "import"],
-    ),
+    ("Operate a cluster", &["cluster", "exporters", "backup", "restore", "recover"]),
+    ("Move to or from Skep", &["convert", "import", "export"]),
     ("Test", &["bench", "compat", "chaos", "zbchaos", "testbench"]),
     ("Set up the shell", &["completion", "man"]),
 ];
@@ -70,8 +68,18 @@ pub(crate) fn parse() -> Cli {
 
 /// Hides `--tls` and its siblings from commands that connect to nothing, where they would read as server settings.
 fn without_client_flags(root: Command, subcommand: Option<&OsStr>) -> Command {
-    let offline =
-        ["serve", "gateway", "demo", "config", "health", "lint", "restore", "completion", "man"];
+    let offline = [
+        "serve",
+        "gateway",
+        "demo",
+        "config",
+        "health",
+        "lint",
+        "convert",
+        "restore",
+        "completion",
+        "man",
+    ];
     if !subcommand.is_some_and(|name| offline.iter().any(|it| name == *it)) {
         return root;
     }

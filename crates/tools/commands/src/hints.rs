@@ -33,11 +33,12 @@ const GLOBALS: [&str; 16] = [
 const SWITCHES: [&str; 2] = ["tls", "camunda-env"];
 
 /// Commands that use no gateway, although every command accepts `--address`.
-const WITHOUT_ADDRESS: [&str; 10] = [
+const WITHOUT_ADDRESS: [&str; 11] = [
     "serve",
     "gateway",
     "demo",
     "lint",
+    "convert",
     "cluster",
     "chaos",
     "backup",

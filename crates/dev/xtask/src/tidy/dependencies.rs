@@ -127,6 +127,7 @@ const LAW: &[(&str, &[&str])] = &[
     ("random", &["text", "feel", "dmn", "bpmn"]),
     ("terminal", &["text", "http", "client", "env", "rest-model"]),
     ("bench", &["text", "env", "client", "terminal"]),
+    ("convert", &["text", "xml", "feel", "bpmn"]),
     (
         "import",
         &["text", "feel", "protocol", "bpmn", "engine", "env", "gateway", "rest-model", "terminal"],
@@ -211,6 +212,7 @@ const LAW: &[(&str, &[&str])] = &[
             "lab",
             "bench",
             "import",
+            "convert",
             "rest-model",
             "config",
             "server",

@@ -9,6 +9,7 @@ mod compat;
 mod completion;
 mod config;
 mod connectors;
+mod convert;
 mod create;
 mod delete;
 mod demo;
@@ -65,6 +66,7 @@ impl tree::Command {
             Self::Health(args) => args.run(cx),
             Self::Can(args) => args.run(cx),
             Self::Lint(args) => args.run(cx.format),
+            Self::Convert(args) => args.run(cx.format),
             Self::Deploy(args) => block_on(args.run(cx)),
             Self::Create(Create::Instance(args)) => block_on(args.run(cx)),
             Self::Create(Create::Worker(args)) => multi_threaded(args.without_shell().run(cx)),

@@ -5,9 +5,9 @@
 use clap::Subcommand;
 
 use super::{
-    backup, bench, can, cluster, compat, completion, config, connectors, create, delete, demo,
-    deploy, evaluate, exporters, gateway, health, import, instances, job_limits, jobs, lint, list,
-    man, messages, migrate, modify, recover, resolve, restore, serve, show, status, timer,
+    backup, bench, can, cluster, compat, completion, config, connectors, convert, create, delete,
+    demo, deploy, evaluate, exporters, gateway, health, import, instances, job_limits, jobs, lint,
+    list, man, messages, migrate, modify, recover, resolve, restore, serve, show, status, timer,
     user_tasks, worker,
 };
 use crate::connection::RestArgs;
@@ -46,6 +46,8 @@ pub(crate) enum Command {
     Can(can::CanArgs),
     /// Validate BPMN, DMN and form files offline
     Lint(lint::LintArgs),
+    /// Convert BPMN, DMN and form files of Camunda 7 or Operaton
+    Convert(convert::ConvertArgs),
     /// Deploy BPMN, DMN and form files, or folders of them
     Deploy(deploy::DeployArgs),
     /// Create a process instance

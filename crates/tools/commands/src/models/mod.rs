@@ -28,6 +28,11 @@ pub(crate) struct ModelFile {
     pub(crate) connectors: Vec<skep_bpmn::connectors::Usage>,
 }
 
+/// These files and the models of these folders, each once.
+pub(crate) fn paths(arguments: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
+    Ok(folder::find(arguments)?.into_iter().map(|found| found.path).collect())
+}
+
 /// Reads these files and the models of these folders, each once. No two have the same name.
 pub(crate) fn read(arguments: &[PathBuf]) -> Result<Vec<ModelFile>, Failure> {
     let found = folder::find(arguments)?;
