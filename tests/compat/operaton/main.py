@@ -12,7 +12,7 @@ from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
 
-from checks import fixed_models, imports, moves, random_models
+from checks import expressions, fixed_models, imports, moves, random_models
 from checks.random_models import PLANTS, Experiment
 from models.known_differences import DIFFERENCES
 from models.wait_states import SCENARIOS
@@ -67,6 +67,7 @@ def checks(
     for known in DIFFERENCES:
         name = f"known difference: {known.build.__name__.replace('_', ' ')}"
         yield name, partial(fixed_models.check_difference, known, engines)
+    yield "expressions", partial(expressions.check, operaton, skep, options.seed)
     for name in PLANTS:
         folder = output / "planted"
         yield f"planted: {name}", partial(random_models.check_plant, name, engines, folder)

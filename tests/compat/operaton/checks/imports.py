@@ -241,7 +241,8 @@ def check_cut_over(bench: Bench) -> str:
         rest.call("PUT", "group/sales/members/ada")
         rest.call("PUT", f"tenant/{TENANT}/group-members/sales")
     with bench.target(tenant_exists=False) as skep:
-        script = 'BINARY=$1; skep() { "$BINARY" "$@"; }\n' + "".join(blocks)
+        script = 'BINARY=$1; skep() { "$BINARY" "$@"; }; VARIABLES=--binary-variables=base64\n'
+        script += "".join(blocks)
         done = bench.execute(skep, ["sh", "-exc", script, "sh", str(bench.binary)])
         assert not done.returncode, f"{done.stdout[-2000:]}\n{done.stderr[-4000:]}"
         skep.run_due_work()

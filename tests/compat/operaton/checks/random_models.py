@@ -1,4 +1,4 @@
-"""Runs a random model on both engines, and saves it if the traces differ."""
+"""Runs a random model on Operaton, and converted on Skep. Saves both if the traces differ."""
 
 import json
 import random
@@ -9,6 +9,7 @@ from pathlib import Path
 
 from models.generator import PROCESS, Generator
 from support.bpmn import Dialect
+from support.converter import convert_and_correlate
 from support.driver import FLAGS, START, Plan, Trace, difference, drive
 from support.engine import Engine
 from support.rest import RestError
@@ -38,9 +39,10 @@ class Experiment:
 
     @staticmethod
     def generate(seed: int) -> Experiment:
-        generators = {dialect: Generator(seed, dialect) for dialect in Dialect}
-        plan = Plan(seed, generators[Dialect.SKEP].errors, ROUNDS_MAX)
-        return Experiment(plan, {dialect: it.model.xml() for dialect, it in generators.items()})
+        generator = Generator(seed, Dialect.OPERATON)
+        xml = generator.model.xml()
+        models = {Dialect.OPERATON: xml, Dialect.SKEP: convert_and_correlate(xml)}
+        return Experiment(Plan(seed, generator.errors, ROUNDS_MAX), models)
 
     @staticmethod
     def load(folder: Path) -> Experiment:

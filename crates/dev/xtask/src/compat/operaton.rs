@@ -32,7 +32,7 @@ pub(crate) struct Options {
     /// Most of these that Operaton runs to their end; the others repeat the paths of that sample
     #[arg(long, default_value_t = 250)]
     sample: u32,
-    /// Only checks with this in their name: `random`, `move:`, `planted`, `known`, `wait` or `import`
+    /// Only checks with this in their name: `random`, `move:`, `planted`, `known`, `expressions`, `wait` or `import`
     #[arg(long, value_name = "NAME")]
     only: Option<String>,
     /// Run only the model that a failure saved in this folder
