@@ -99,7 +99,10 @@ fn built_in(owner: &Term, name: &str, arguments: &[Term]) -> Option<Term> {
     let value = &owner.text;
     let mut precedence = Precedence::Primary;
     let (text, kind) = match (name, arguments) {
-        ("size", []) => (format!("count({value})"), Kind::Number),
+        ("size", []) => {
+            let is_map = format!("{} instance of context", owner.at(Precedence::Sum));
+            (format!("count(if {is_map} then get entries({value}) else {value})"), Kind::Number)
+        }
         ("length", []) => (format!("string length({value})"), Kind::Number),
         ("toLowerCase", []) => (format!("lower case({value})"), Kind::String),
         ("toUpperCase", []) => (format!("upper case({value})"), Kind::String),

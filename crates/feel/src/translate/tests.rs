@@ -21,6 +21,7 @@ fn a_translation_has_the_result_of_its_juel() {
         ("${(x ? 1 : 2) + 1}", &[("null", "3"), ("true", "2")]),
         ("${x == 1 == true}", &[("1", "true"), ("2", "false")]),
         ("${x.size() > 0}", &[("null", "false"), ("[]", "false"), ("[1]", "true")]),
+        ("${x.size()}", &[("{}", "0"), (r#"{"a":1}"#, "1")]),
         ("${x.matches('a|b+')}", &[("\"bb\"", "true"), ("\"ab\"", "false")]),
         (
             "${x.contains('b')}",

@@ -36,7 +36,7 @@ VALUES: dict[str, list[object]] = {
 # The productions of each type. A capital stands for an operand: a boolean, a number or a string.
 LEAVES = {
     "B": ["flag", "order.paid", "true", "false", "execution.getVariable('absent')"],
-    "N": ["n", "m", "order['total']", "0", "2", "1.5", "items.size()", "text.length()"],
+    "N": ["n", "m", "order['total']", "0", "2", "1.5", "items.size()", "order.size()", "text.length()"],
     "S": ["text", "order.note", "items[0]", "'a'", '"ab"', "''", "execution.getVariable('text')"],
 }
 OPERATORS = {
