@@ -59,7 +59,7 @@ fn example(conditions: [&Expression; 2], budget: &mut Budget) -> Option<Variable
     conditions.iter().for_each(|it| suggest(&it.formula(), &mut candidates));
     candidates.values_mut().for_each(|values| {
         let lists: Vec<Value> = values.extract_if(.., |it| matches!(it, Value::List(_))).collect();
-        *values = [representatives(values, false), lists].concat();
+        *values = representatives(values, false).into_iter().map(readable).chain(lists).collect();
     });
     let mut environment = Environment::at(0);
     environment.budget.steps_max = OVERLAP_EVALUATION_STEPS_MAX;
@@ -77,6 +77,11 @@ fn example(conditions: [&Expression; 2], budget: &mut Budget) -> Option<Variable
         (!budget.is_spent()).then_some(())?;
     }
     None
+}
+
+/// The representative of all other strings cannot be printed.
+fn readable(value: Value) -> Value {
+    if value.as_str() == Some("\u{10FFFF}") { Value::from("something else") } else { value }
 }
 
 fn suggest(formula: &Formula, candidates: &mut Candidates) {

@@ -80,7 +80,7 @@ fn warning(process: &Process, name: &str, usage: &Usage, budget: &mut Budget) ->
         }
     };
     let reason = format!(
-        "`{name}` is null here unless a client or worker sets it: the model {cause}; add an output mapping for it there"
+        "`{name}` is null here unless a client or worker sets it: the model {cause}; if that value is meant, add an output mapping for it there"
     );
     Some(reader.warning("", reason))
 }

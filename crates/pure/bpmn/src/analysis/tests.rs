@@ -70,6 +70,7 @@ fn overlapping_conditions_have_an_example() {
         ("count(items) > 0", "count(items) > 1", r#"{"items":[0,0]}"#),
         (r#"contains(text, "a")"#, "urgent", r#""text":"a""#),
         ("a >= b", "a <= b", r#"{"a":-1,"b":-1}"#),
+        (r#"s != "a""#, r#"s != "b""#, r#"{"s":"something else"}"#),
         ("n > 10", "n <= 10", ""),
         ("ok", "not(ok)", ""),
         (r#"s = "a" or s = "b""#, r#"s in ("c", "d")"#, ""),
