@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use skep_feel::{Expression, translate};
+use skep_feel::{Expression, WarningKind, translate};
 use skep_xml::{Node, text_of};
 
 use crate::editor::Editor;
@@ -56,6 +56,10 @@ pub(crate) fn convert(editor: &mut Editor<'_>) {
             editor.todo(decision, format!("`{name}` of Camunda 7 has no counterpart; remove it"));
         }
     }
+}
+
+fn has_unknown_call(expression: &Expression) -> bool {
+    expression.lint(&|_| false).iter().any(|it| it.kind == WarningKind::NoFunctionFound)
 }
 
 fn is_feel(language: &str) -> bool {
@@ -145,18 +149,21 @@ impl<'a> Decision<'a, '_> {
         let language =
             xml::attribute(node, "expressionLanguage").or(self.language).filter(|it| !is_feel(it));
         let feel = match language {
+            _ if text.is_empty() && xml::name(node) == "outputEntry" => Some("null".to_owned()),
             _ if text.is_empty() => Some(text),
             Some(it) if !it.eq_ignore_ascii_case("juel") => None,
             _ if translate::is_braced(&text) => translate::from_juel(&text),
             Some(_) => translate::from_juel(&format!("${{{text}}}")),
-            None if parse(&text).is_some() => Some(text),
+            None if parse(&text).is_some_and(|it| !has_unknown_call(&it)) => Some(text),
             // Before 7.13, JUEL was the default outside the cells that test an input.
             None if input.is_none() => translate::from_juel(&format!("${{{text}}}")),
             None => translate::to_unary_tests(&text),
         };
         let Some(mut feel) = feel else {
-            // Without the file's default, it could pass as FEEL.
-            if language.is_some() && !node.has_attribute("expressionLanguage") {
+            if xml::attribute(node, "expressionLanguage").is_none_or(is_feel)
+                && parse(&text_of(holder)).is_some()
+            {
+                // It would pass as FEEL.
                 self.editor
                     .todo(self.node, format!("`{}` is no FEEL; rewrite it", text_of(holder)));
             }

@@ -92,11 +92,18 @@ impl<'a> Editor<'a> {
         }
     }
 
-    /// Replaces the content of an element that has some.
+    /// Replaces the content of an element.
     pub(crate) fn set_text(&mut self, node: Node<'a>, text: &str) {
-        if let Some(end) = self.end_tag(node).filter(|_| skep_xml::text_of(node) != text) {
-            self.edits.push((self.start_tag_end(node)..end, xml::escaped_text(text)));
-        }
+        let (escaped, prefix, name) = (xml::escaped_text(text), self.prefix(node), xml::name(node));
+        let edit = match self.end_tag(node) {
+            _ if skep_xml::text_of(node) == text => return,
+            Some(end) => (self.start_tag_end(node)..end, escaped),
+            None => (
+                self.attributes_end(node)..node.range().end,
+                format!(">{escaped}</{prefix}{name}>"),
+            ),
+        };
+        self.edits.push(edit);
     }
 
     /// Changes the local name of an element.

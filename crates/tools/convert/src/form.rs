@@ -127,9 +127,15 @@ fn component<'a>(field: Node<'a>, gaps: &mut Vec<String>) -> Component<'a> {
     {
         let number = constraint.attribute("config").and_then(|it| it.trim().parse::<i64>().ok());
         match (constraint.attribute("name").unwrap_or_default(), number) {
+            // A required checkbox would have to be checked.
+            ("required", _) if component.r#type == "checkbox" => {}
+            // Camunda 7's bound is exclusive.
+            ("max", Some(number)) => {
+                _ = component.validate.insert("max".to_owned(), number.saturating_sub(1).into())
+            }
             ("required", _) => _ = component.validate.insert("required".to_owned(), true.into()),
             ("readonly", _) => component.readonly = true,
-            (name @ ("min" | "max" | "minlength" | "maxlength"), Some(number)) => {
+            (name @ ("min" | "minlength" | "maxlength"), Some(number)) => {
                 component.validate.insert(name.replace("length", "Length"), number.into());
             }
             (name, _) => gap(format!("its constraint `{name}`")),

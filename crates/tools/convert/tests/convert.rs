@@ -136,6 +136,7 @@ fn what_has_no_exact_counterpart_cannot_be_deployed() {
         (call(r#"<o:in source="a" target="a"/><o:out variables="all"/>"#), "do not come back"),
         (call(r#"<o:in variables="all"/><o:in source="a" target="a"/><o:out variables="all"/>"#), ""),
         (r#"<scriptTask id="t" scriptFormat="groovy"><script>println "${a}"</script></scriptTask>"#.to_owned(), ""),
+        (r#"<intermediateCatchEvent id="t"><conditionalEventDefinition><condition>${a != null}</condition></conditionalEventDefinition></intermediateCatchEvent>"#.to_owned(), ""),
         (r#"<serviceTask id="t" o:expression="${true}"/>"#.to_owned(), ""),
         (r#"<userTask id="t"><extensionElements/></userTask>"#.to_owned(), ""),
     ] {

@@ -58,9 +58,12 @@ impl ConvertArgs {
         let folder = if self.source.is_dir() { Some(&*self.source) } else { self.source.parent() };
         let file = |path: PathBuf| {
             let relative = folder.and_then(|it| path.strip_prefix(it).ok()).unwrap_or(&path);
-            Ok(File { path: relative.to_owned(), content: variables::read_file(&path)? })
+            Ok(File { content: variables::read_file(&path)?, path: with_short_ending(relative)? })
         };
-        models::paths(std::slice::from_ref(&self.source))?.into_iter().map(file).collect()
+        models::paths(std::slice::from_ref(&self.source), &LONG_ENDINGS.map(|it| it.0))?
+            .into_iter()
+            .map(file)
+            .collect()
     }
 
     /// Writes nothing if one of the files exists: it may have a person's changes.
@@ -75,7 +78,7 @@ impl ConvertArgs {
         if let Some([path, _]) = paths.array_windows().find(|[one, other]| one == other) {
             let path = path.display();
             return Err(Failure::Usage(format!(
-                "a generated form and another file would both be {path}, so nothing was written; rename one"
+                "two files would both be {path}, so nothing was written; rename one"
             )));
         }
         for (path, file) in paths.iter().zip(files) {
@@ -84,6 +87,23 @@ impl ConvertArgs {
                 .map_err(|error| Failure::file("write", path, error))?;
         }
         Ok(paths)
+    }
+}
+
+/// The endings that only Camunda 7 has, each with its replacement.
+const LONG_ENDINGS: [(&str, &str); 2] = [(".bpmn20.xml", "bpmn"), (".dmn11.xml", "dmn")];
+
+fn with_short_ending(path: &Path) -> Result<PathBuf, Failure> {
+    let name = path.to_string_lossy().to_ascii_lowercase();
+    match LONG_ENDINGS.iter().find(|(long, _)| name.ends_with(long)) {
+        Some((_, short)) => Ok(path.with_extension("").with_extension(short)),
+        None if [".bpmn", ".dmn", ".form"].iter().any(|it| name.ends_with(it)) => {
+            Ok(path.to_owned())
+        }
+        None => Err(Failure::Usage(format!(
+            "{} is no model; name a .bpmn, .dmn or .form file",
+            path.display()
+        ))),
     }
 }
 

@@ -22,7 +22,7 @@ pub(super) struct Found {
 }
 
 /// The files that were named and the models of the folders that were, each once, in a fixed order.
-pub(super) fn find(arguments: &[PathBuf]) -> Result<Vec<Found>, Failure> {
+pub(super) fn find(arguments: &[PathBuf], more_endings: &[&str]) -> Result<Vec<Found>, Failure> {
     let mut found = Vec::new();
     for argument in arguments {
         if !argument.is_dir() {
@@ -30,7 +30,7 @@ pub(super) fn find(arguments: &[PathBuf]) -> Result<Vec<Found>, Failure> {
             continue;
         }
         let before = found.len();
-        for path in models_in(argument)? {
+        for path in models_in(argument, more_endings)? {
             found.push(Found { path, folder: Some(argument.clone()) });
         }
         if found.len() == before {
@@ -51,7 +51,7 @@ pub(super) fn find(arguments: &[PathBuf]) -> Result<Vec<Found>, Failure> {
     Ok(found)
 }
 
-fn models_in(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
+fn models_in(folder: &Path, more_endings: &[&str]) -> Result<Vec<PathBuf>, Failure> {
     let is_skipped = |entry: &DirEntry| {
         let name = entry.file_name().to_string_lossy();
         name.starts_with('.') || (entry.file_type().is_dir() && SKIPPED.contains(&&*name))
@@ -68,7 +68,7 @@ fn models_in(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
                 entry.path().display()
             )));
         }
-        if is_model(&entry.file_name().to_string_lossy()) && entry.path().is_file() {
+        if is_model(&entry.file_name().to_string_lossy(), more_endings) && entry.path().is_file() {
             models.push(entry.into_path());
         }
     }
@@ -76,9 +76,9 @@ fn models_in(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
     Ok(models)
 }
 
-fn is_model(name: &str) -> bool {
+fn is_model(name: &str, more_endings: &[&str]) -> bool {
     let name = name.to_ascii_lowercase();
-    ENDINGS.iter().any(|ending| name.ends_with(ending))
+    ENDINGS.iter().chain(more_endings).any(|ending| name.ends_with(ending))
 }
 
 #[cfg(test)]
@@ -108,7 +108,7 @@ mod tests {
             "b/._a.bpmn",
         ]);
         let inside = folder.path().join("b/ask.form");
-        let found = find(&[folder.path().to_owned(), inside]).expect("models");
+        let found = find(&[folder.path().to_owned(), inside], &[]).expect("models");
         let names: Vec<_> = found
             .iter()
             .map(|it| it.path.strip_prefix(folder.path()).expect("inside").to_string_lossy())
@@ -119,7 +119,7 @@ mod tests {
     #[test]
     fn a_folder_without_models_or_without_end_is_refused() {
         let refusal = |folder: &tempfile::TempDir| {
-            find(&[folder.path().to_owned()]).expect_err("refused").text()
+            find(&[folder.path().to_owned()], &[]).expect_err("refused").text()
         };
         assert!(refusal(&folder_with(&["pom.xml"])).contains("has no models"));
         let deep = format!("{}a.bpmn", "d/".repeat(FOLDER_DEPTH_MAX + 1));

@@ -28,14 +28,14 @@ pub(crate) struct ModelFile {
     pub(crate) connectors: Vec<skep_bpmn::connectors::Usage>,
 }
 
-/// These files and the models of these folders, each once.
-pub(crate) fn paths(arguments: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
-    Ok(folder::find(arguments)?.into_iter().map(|found| found.path).collect())
+/// These files and the models of these folders, each once. Files with the further endings count as models too.
+pub(crate) fn paths(arguments: &[PathBuf], more_endings: &[&str]) -> Result<Vec<PathBuf>, Failure> {
+    Ok(folder::find(arguments, more_endings)?.into_iter().map(|found| found.path).collect())
 }
 
 /// Reads these files and the models of these folders, each once. No two have the same name.
 pub(crate) fn read(arguments: &[PathBuf]) -> Result<Vec<ModelFile>, Failure> {
-    let found = folder::find(arguments)?;
+    let found = folder::find(arguments, &[])?;
     let names = names::unique(&found)?;
     let paths = found.into_iter().map(|found| found.path).zip(names);
     let read = paths.map(|(path, name)| Ok((variables::read_file(&path)?, path, name)));

@@ -12,24 +12,18 @@ impl<'a> Element<'a, '_> {
         let Some(process) = self.editor.take_standard(self.node, "calledElement") else { return };
         let called = Zeebe::new("calledElement")
             .with("processId", self.value("the called element", process));
-        let mut called = self.binding("calledElement", called);
+        let called = self.binding("calledElement", called);
         let (parameters, has_outputs) =
             (self.mappings.inputs.len(), !self.mappings.outputs.is_empty());
         let (mut passes_all, mut returns_all, mut returned) = (false, false, Vec::new());
+        let mut business_id = String::new();
         for node in xml::extensions(self.node, "in").chain(xml::extensions(self.node, "out")) {
             let (is_all, is_local) = (
                 node.attribute("variables") == Some("all"),
                 node.attribute("local") == Some("true"),
             );
             match (xml::name(node), xml::attribute(node, "businessKey")) {
-                ("in", Some(key)) => {
-                    // A called instance inherits the business id.
-                    let id = Some(self.value("the business key", key));
-                    called = called.with_some(
-                        "businessId",
-                        id.filter(|it| it != "=camunda.processInstance.businessId"),
-                    );
-                }
+                ("in", Some(key)) => business_id = self.value("the business key", key),
                 // The local variables of a call activity are always passed.
                 ("in", None) if is_all => passes_all |= !is_local,
                 ("out", _) if is_all && !is_local => returns_all = true,
@@ -50,7 +44,19 @@ impl<'a> Element<'a, '_> {
         }
         returned.retain(|it| !(returns_all && is_identity(it)));
         self.check_returned(returns_all, has_outputs, &returned);
+        // A result that the called instance lacks is null. Without a local one, the mapping would read the caller's.
+        let sources =
+            returned.iter().filter(|_| !passes_all).filter_map(|it| it.0.strip_prefix('='));
+        for name in sources.filter(|it| translate::name(it).as_deref() == Some(it)) {
+            if self.mappings.inputs.iter().all(|it| it.1 != name) {
+                self.mappings.inputs.push(("=null".to_owned(), name.to_owned()));
+            }
+        }
         self.mappings.outputs.splice(..0, returned);
+        // Without the attribute, a called instance inherits the business id.
+        let business_id =
+            Some(business_id).filter(|it| it != "=camunda.processInstance.businessId");
+        let called = called.with_some("businessId", business_id);
         let called = called.with("propagateAllChildVariables", returns_all.to_string());
         self.add(called.with_some("propagateAllParentVariables", (!passes_all).then_some("false")));
     }

@@ -75,10 +75,10 @@ impl<'a> Element<'a, '_> {
         // In Camunda 7, JUEL that reads a missing variable does not hold.
         let is_juel =
             !condition.has_attribute("language") && !text_of(condition).contains("getVariable");
-        let may_hold = ["!= true", "not(", "= null", "[null", "or else", "if "]
+        let unguarded = feel.replace("!= null", "");
+        let may_hold = ["!=", "not(", "= null", "[null", "or else", "if "]
             .iter()
-            .any(|it| feel.contains(it))
-            || feel.replace("!= null", "").contains("!=");
+            .any(|it| unguarded.contains(it));
         match variables(&feel).as_slice() {
             _ if !is_juel || !may_hold => {}
             [] => {}
