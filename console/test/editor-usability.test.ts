@@ -87,3 +87,30 @@ it("stores a large model when typing pauses, and before a reload, a download or 
   await me.rendered();
   expect(await stored()).toContain("Left");
 });
+
+it("reports the required inputs that a connector lacks", async () => {
+  const rest = (id: string, inputs: Record<string, string>, template = "") => {
+    const node = task(id, id, "io.camunda:http-json:1");
+    const mappings = Object.entries(inputs).map(
+      ([target, source]) => `<zeebe:input source="${source}" target="${target}"/>`,
+    );
+    const xml = node.xml
+      .replace("name=", `${template} name=`)
+      .replace("</bpmn:ext", `<zeebe:ioMapping>${mappings.join("")}</zeebe:ioMapping>$&`);
+    return { ...node, xml };
+  };
+  const url = "http://127.0.0.1:9/";
+  const template = 'zeebe:modelerTemplate="skep.connectors.rest" zeebe:modelerTemplateVersion="1"';
+  const steps = [
+    rest("templated", { method: "GET" }, template),
+    rest("bearer", { url, "authentication.type": "bearer" }),
+    rest("context", { url, authentication: "=credentials" }),
+  ];
+  const me = await as("admin", "/editor");
+  await open(me, "a.bpmn", line("inputs", "Inputs", steps));
+  await me.sees("0 errors, 2 warnings");
+  await me.press("Deploy…");
+  const dialog = me.page.getByRole("dialog");
+  await dialog.getByText(/^templated: .* lacks its required input "URL"/).waitFor();
+  await dialog.getByText(/^bearer: .* lacks its required input "authentication.token"/).waitFor();
+});

@@ -1,8 +1,8 @@
-/** The server's lint findings of the open draft. */
+/** The findings of the open draft: those of the server's linter, and the missing inputs of connectors. */
 import { useQuery } from "@tanstack/preact-query";
 import { useEffect, useState } from "preact/hooks";
 import { post } from "../api/client.ts";
-import type { LintReport } from "../api/schema.ts";
+import type { LintFinding, LintReport } from "../api/schema.ts";
 import { count, many } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
 import { Button, Failed } from "../parts/small.tsx";
@@ -23,7 +23,8 @@ export function useFindings(draft: Draft) {
     queryFn: async ({ signal }) => {
       const file = { name: resourceName(draft), content: declaringUtf8(content) };
       const report = await post<LintReport>("/console/api/lint", file, signal);
-      return { findings: withAncestors(report, content), omitted: report.omitted };
+      const findings = [...report.findings, ...(await connectorFindings(draft, content))];
+      return { findings: withAncestors(findings, content), omitted: report.omitted };
     },
     placeholderData: (before) => before,
     staleTime: "static",
@@ -33,8 +34,13 @@ export function useFindings(draft: Draft) {
   return { report: query.data, error: query.error, isStale, retry: () => query.refetch() };
 }
 
+async function connectorFindings({ kind }: Draft, content: string): Promise<LintFinding[]> {
+  if (kind !== "bpmn" || !content.includes("io.camunda")) return [];
+  return (await import("./required-inputs.ts")).missingInputs(content);
+}
+
 /** A finding may name a part that is not drawn, such as an event definition or a rule. */
-function withAncestors({ findings }: LintReport, content: string): Finding[] {
+function withAncestors(findings: readonly LintFinding[], content: string): Finding[] {
   const xml = findings.some((it) => it.elementId)
     ? new DOMParser().parseFromString(content, "text/xml")
     : undefined;
