@@ -255,6 +255,14 @@ it("keeps processes with the same id in two tenants apart", async () => {
   await me.sees("0 found");
   await me.page.getByLabel("Tenant").selectOption("north");
   await me.sees("1 found");
+
+  await server.startInstance("ship");
+  await me.page.goto("/console/instances?process=ship");
+  await me.sees("2 found");
+  await me.press(/^Select all/);
+  await me.press("Cancel instances");
+  await me.sees("This covers 2 tenants: <default>, north.");
+  await me.sees("1 instance of Ship by sea in tenant north");
 });
 
 it("limits incidents and decisions to what the user may read and retry", async () => {

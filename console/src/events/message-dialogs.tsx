@@ -1,5 +1,6 @@
 /** Explains a buffered message, or deletes it. */
 import { useQuery } from "@tanstack/preact-query";
+import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
 import { call, callForText, get } from "../api/client.ts";
 import type {
@@ -60,8 +61,10 @@ export function ExplainDialog({ row: message, onClose }: RowDialogProps<Buffered
 }
 
 function Facts({ message }: { message: BufferedMessage }) {
+  const tenant = useAccess().tenantOf(message);
   const facts = {
     Key: <Key value={message.messageKey} />,
+    ...(tenant && { Tenant: tenant }),
     "Correlation key": <Exact text={message.correlationKey} />,
     "Message ID": <Exact text={message.messageId} />,
     "Business ID": <Exact text={message.businessId} />,

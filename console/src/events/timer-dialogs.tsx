@@ -1,5 +1,6 @@
 /** Changes the due date of a timer, or fires it. */
 import { useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
 import { call, post } from "../api/client.ts";
 import type { FiredTimer, Timer, UpdatedTimer } from "../api/schema.ts";
@@ -8,9 +9,11 @@ import { Command, type RowDialogProps } from "./command.tsx";
 
 function Subject({ timer }: { timer: Timer }) {
   const { elementName, processDefinitionId, processInstanceKey, dueDate } = timer;
+  const tenant = useAccess().tenantOf(timer);
   return (
     <p>
       <b>{elementName}</b> of <b>{processDefinitionId}</b>
+      {tenant && ` in tenant ${tenant}`}
       {processInstanceKey && `, instance ${processInstanceKey},`} is due at {fullMoment(dueDate)}.
     </p>
   );

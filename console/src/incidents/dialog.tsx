@@ -7,6 +7,7 @@ import { useIsDegraded } from "../cluster/health.tsx";
 import { count, many } from "../format.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
+import { Affected } from "../parts/affected.tsx";
 import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { More } from "../parts/more.tsx";
@@ -60,6 +61,7 @@ export function RetryDialog({ selected, onClose }: Props) {
             resolved, or you lack UPDATE_PROCESS_INSTANCE on the process.
           </p>
         )}
+        <Affected items={incidents} noun="incident" />
         <Failed error={run.error} />
         {run.data ? (
           <Outcomes incidents={incidents} attempts={run.data} onClose={close} />

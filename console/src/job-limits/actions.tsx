@@ -118,7 +118,10 @@ export function LimitActions({ limit }: { limit: JobLimit }) {
     mutationFn: () => call("POST", pathOf(limit, limit.paused ? "resume" : "pause")),
     onSuccess: refresh,
   });
-  if (!useAccess().can("SYSTEM:UPDATE", limit.jobType)) return null;
+  const access = useAccess();
+  if (!access.can("SYSTEM:UPDATE", limit.jobType)) return null;
+  const tenant = access.tenantOf(limit);
+  const subject = `${limit.jobType}${tenant ? ` in tenant ${tenant}` : ""}`;
   return (
     <>
       <div class="row">
@@ -133,7 +136,7 @@ export function LimitActions({ limit }: { limit: JobLimit }) {
       <Failed error={toggle.error} />
       {opened && (
         <FormDialog
-          title={`Edit the limit of ${limit.jobType}`}
+          title={`Edit the limit of ${subject}`}
           fields={SETTINGS}
           initial={opened}
           action="Save"
@@ -147,7 +150,7 @@ export function LimitActions({ limit }: { limit: JobLimit }) {
       )}
       {isDeleting && (
         <FormDialog
-          title={`Delete the limit of ${limit.jobType}?`}
+          title={`Delete the limit of ${subject}?`}
           fields={[]}
           action="Delete the limit"
           isDangerous

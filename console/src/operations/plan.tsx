@@ -6,6 +6,7 @@ import { useAccess } from "../access/context.ts";
 import { getIfExists } from "../api/client.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { count, many, words } from "../format.ts";
+import { Affected } from "../parts/affected.tsx";
 import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { lazy } from "../parts/lazy.tsx";
@@ -76,6 +77,7 @@ interface PlanProps {
 }
 
 function Plan({ action, found: { able, refused }, cause, target, onClose }: PlanProps) {
+  const access = useAccess();
   const [details, setDetails] = useState<Details | undefined>(
     needsDetails(action) ? undefined : {},
   );
@@ -100,15 +102,24 @@ function Plan({ action, found: { able, refused }, cause, target, onClose }: Plan
     },
   });
   const effects = details?.effects && <Effects effects={details.effects} instances={able} />;
+  const affected = <Affected items={rest} noun="instance" />;
   if (run.data && details?.target) {
     return (
       <>
+        {affected}
         <MigrationOutcome instances={rest} target={details.target} operation={run.data} />
         {effects}
       </>
     );
   }
-  if (run.data) return <Progress operation={run.data} />;
+  if (run.data) {
+    return (
+      <>
+        {affected}
+        <Progress operation={run.data} />
+      </>
+    );
+  }
   const isBusy = one.isPending || run.isPending || check.isPending;
   const isReady = details !== undefined && first !== undefined && fixes.isValid && !isBusy;
   const isAlone = able.length === 1;
@@ -126,8 +137,10 @@ function Plan({ action, found: { able, refused }, cause, target, onClose }: Plan
         <p>
           Instance <b>{first.businessId ?? first.processInstanceKey}</b> of{" "}
           {first.processDefinitionName ?? first.processDefinitionId}
+          {access.tenantOf(first) && ` in tenant ${first.tenantId}`}
         </p>
       )}
+      {!isAlone && !isOver && affected}
       {danger && !isOver && (
         <p class="failed">
           <Icon name="incident" /> {danger.consequence}

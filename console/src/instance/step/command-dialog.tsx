@@ -3,6 +3,7 @@
 import { useMutation, useQueryClient } from "@tanstack/preact-query";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { TenantLabel } from "../../access/tenants.tsx";
 import type { InstancePage, WaitState } from "../../api/types.ts";
 import type { Model } from "../../model/model.ts";
 import { ConfirmFooter, Dialog } from "../../parts/dialog.tsx";
@@ -21,7 +22,7 @@ export interface CommandProps {
   onClose: () => void;
 }
 
-interface Props extends Pick<CommandProps, "onDone" | "onClose"> {
+interface Props extends Pick<CommandProps, "page" | "onDone" | "onClose"> {
   title: string;
   hasVariables?: boolean;
   send: (variables: string) => Promise<ReadEffect>;
@@ -29,6 +30,7 @@ interface Props extends Pick<CommandProps, "onDone" | "onClose"> {
 }
 
 export function CommandDialog({
+  page: { instance },
   title,
   hasVariables = true,
   send,
@@ -57,6 +59,11 @@ export function CommandDialog({
           if (!fault && !command.isPending) command.mutate();
         }}
       >
+        <p class="quiet">
+          Instance {instance.businessId ?? instance.processInstanceKey} of{" "}
+          {instance.processDefinitionName ?? instance.processDefinitionId}{" "}
+          <TenantLabel of={instance} />
+        </p>
         {children}
         {hasVariables && (
           <JsonField
