@@ -1,5 +1,4 @@
 /** A day in the shop of `skep demo`, on a pinned clock, so that every run shows the same keys and times. */
-import { line, task, userTask } from "../models.ts";
 import type { Job, RestClient } from "../rest-client.ts";
 import { model } from "../server.ts";
 import { until } from "../until.ts";
@@ -23,27 +22,6 @@ export interface Demo {
   decision: string;
   operation: string;
 }
-
-const REFUND_FORM = {
-  id: "refund",
-  type: "default",
-  schemaVersion: 16,
-  components: [
-    { type: "textfield", key: "orderId", label: "Order", readonly: true },
-    { type: "number", key: "amount", label: "Amount (EUR)" },
-    { type: "textarea", key: "reason", label: "Reason" },
-    { type: "checkbox", key: "approved", label: "Approve the refund" },
-  ],
-};
-
-const REFUND = line("refund", "Refund", [
-  userTask(
-    "approve",
-    "Approve refund",
-    '<zeebe:formDefinition formId="refund"/><zeebe:assignmentDefinition candidateGroups="support"/>',
-  ),
-  task("transfer", "Transfer money"),
-]);
 
 class Shop {
   now = OPENING;
@@ -111,12 +89,13 @@ class Shop {
 
 async function refunds(client: RestClient, shop: Shop): Promise<void> {
   const reasons = ["Arrived damaged", "Wrong size", "Delivered too late", "Ordered twice"];
+  const customers = ["Ada Okafor", "Ben Ali", "Zoë Müller", "Kim Lee"];
   for (const [at, reason] of reasons.entries()) {
     const orderId = `web-${4_662 + 3 * at}`;
     await shop.advance(MINUTE);
     await client.start(
       "refund",
-      { orderId, amount: 49.9 + 35 * at, reason },
+      { customer: customers[at], amount: 49.9 + 35 * at, reason },
       { businessId: orderId },
     );
   }
@@ -136,8 +115,8 @@ export async function runDemo(client: RestClient): Promise<Demo> {
     "order-decisions.dmn": model("order/order-decisions.dmn"),
     "payment.bpmn": model("order/payment.bpmn"),
     "checkout.bpmn": model("order/checkout.bpmn"),
-    "refund.bpmn": REFUND,
-    "refund.form": JSON.stringify(REFUND_FORM),
+    "refund.bpmn": model("refund/refund.bpmn"),
+    "refund.form": model("refund/refund.form"),
   });
   await shop.sell(2, "parcel");
   for (const [hour, count] of ORDERS.entries()) {
