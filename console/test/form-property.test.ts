@@ -1,5 +1,6 @@
 /**
- * Random forms, values, edits and concurrent changes: a completed task has stored what the screen showed.
+ * Random forms, values, edits and concurrent changes: a completed task has stored what the screen showed, and no
+ * change by somebody else has replaced the value of an editable field.
  * `SKEP_FORM_SEEDS=200` runs more seeds, and `SKEP_FORM_SEED` sets the first.
  */
 import type { Locator } from "playwright-core";
@@ -110,18 +111,26 @@ async function readScreen(me: Person, fields: readonly Field[]) {
   };
 }
 
-/** The current value of each conflict, by its name. */
-async function readConflicts(me: Person): Promise<Map<string, unknown>> {
-  const conflicts = new Map<string, unknown>();
+/** The name of each value that is in conflict. The page has only its label. */
+async function readConflicts(me: Person, fields: readonly Field[]): Promise<string[]> {
+  const names: string[] = [];
   for (const section of await me.page.getByLabel(/^Conflict in /).all()) {
-    const json = await section.locator("dd").nth(1).innerText();
-    conflicts.set(
-      await section.locator("b").innerText(),
-      json === "not set" ? undefined : JSON.parse(json),
+    expect(await section.innerText()).not.toMatch(/["{}]|\b(true|false|null)\b/);
+    const label = await section.locator("b").innerText();
+    const field = fields.find((it) => labelOf(it) === label);
+    names.push(
+      field ? [field.container, field.key].filter(Boolean).join(".") : label.toLowerCase(),
     );
   }
-  return conflicts;
+  return names;
 }
+
+type Screen = Awaited<ReturnType<typeof readScreen>>;
+
+const answersOn = ({ values }: Screen): Tree =>
+  Object.fromEntries(
+    values.filter((it) => it.field.mode === "editable").map((it) => [it.path.join("."), it.value]),
+  );
 
 /** Whether the task was completed. */
 async function submit(me: Person, button: string): Promise<boolean> {
@@ -154,26 +163,40 @@ it.each(SEEDS)("stores what the screen showed, with seed %d", async (seed) => {
   for (let steps = random.below(8); steps > 0; steps -= 1) {
     await (random.oneIn(4) ? change(key, fields, random) : edit(me, fields, random));
   }
+  // Its own source of choices keeps the steps of the regression seeds.
+  const colleague = new Random(-seed);
+  const editable = fields.filter((it) => it.mode === "editable");
+  if (editable.length > 0 && !REGRESSIONS.includes(seed)) await change(key, editable, colleague);
 
   for (let attempt = 1; ; attempt += 1) {
     expect(attempt, await me.page.locator(".work").innerText()).toBeLessThan(ATTEMPTS_MAX);
     await me.rendered();
     const screen = await readScreen(me, fields);
-    const conflicts = await readConflicts(me);
-    const keepsCurrent = conflicts.size > 0 && random.oneIn(2);
+    const conflicts = await readConflicts(me, fields);
+    const current = await storedIn(key);
+    const keepsCurrent = conflicts.length > 0 && random.oneIn(2);
     const choice = keepsCurrent ? "with the current values" : "with my values";
-    if (!(await submit(me, `Complete ${conflicts.size > 0 ? choice : "and next"}`))) continue;
+    if (!(await submit(me, `Complete ${conflicts.length > 0 ? choice : "and next"}`))) {
+      // A field may reject typed text, and says so.
+      const isRetyped = (await me.page.getByText(/: you typed "/).count()) > 0;
+      if (!keepsCurrent && !isRetyped)
+        expect(answersOn(await readScreen(me, fields))).toMatchObject(answersOn(screen));
+      continue;
+    }
 
     const stored = await storedIn(key);
     const context = JSON.stringify({ initial, before, stored, unshown: screen.unshown });
-    const chosen = keepsCurrent ? [...conflicts] : [];
-    for (const [name, value] of chosen)
-      expect(valueAt(stored, name.split(".")), context).toEqual(value);
-    const isChosen = (name: string) => chosen.some(([it]) => `${name}.`.startsWith(`${it}.`));
+    const chosen = keepsCurrent ? conflicts : [];
+    for (const path of chosen.map((it) => it.split(".")))
+      expect(valueAt(stored, path), context).toEqual(valueAt(current, path));
+    const isChosen = (name: string) => chosen.some((it) => `${name}.`.startsWith(`${it}.`));
     for (const { field, path, value } of screen.values) {
       const [name, actual] = [path.join("."), valueAt(stored, path)];
       const isEditable = field.mode === "editable";
-      const isListed = screen.unshown.includes(`${name}: ${JSON.stringify(actual)}`);
+      const row = field.container === "rows" ? `Rows, row ${Number(path[1]) + 1}, ` : "";
+      const isListed = screen.unshown.includes(
+        `${row}${labelOf(field)}: ${JSON.stringify(actual)}`,
+      );
       if (isChosen(name) || (isListed && !(isEditable && typeof value === "boolean"))) continue;
       // A field that cannot be edited gives no answer: it shows its default for a missing value.
       if (

@@ -131,7 +131,7 @@ it.each([
       if (width > (me.page.viewportSize()?.width ?? 0)) found.push(`${state}: ${width} px wide`);
     };
     await check("list");
-    if (size === "narrow") await me.press(/^Filters/);
+    await me.press(/^Filters/);
     await me.press("Dates and priority");
     await me.page.getByText("Saved filters", { exact: true }).click();
     await check("filters");

@@ -55,13 +55,16 @@ describe("a draft", () => {
     await me.sees("Draft saved");
     await setVariables(started, { note: "theirs", total: 2 });
     await me.page.reload();
-    await me.sees('note: "theirs"');
-    if (kind !== "JSON") await has(me, "total", "2");
+    await me.page.getByLabel("Newer value of note").getByText("theirs").waitFor();
+    if (kind !== "JSON") await has(me, "total", "1");
     await me.press("Complete and next");
     await me.sees("Nothing was saved");
     expect((await taskOf(started)).state).toBe("CREATED");
     await complete(me, "Complete with my values");
-    expect(await variablesOf(started.instance)).toEqual({ note: '"mine"', total: "2" });
+    expect(await variablesOf(started.instance)).toEqual({
+      note: '"mine"',
+      total: kind === "JSON" ? "2" : "1",
+    });
   });
 
   it("keeps long numbers, the rows of a list and stored files, and can be discarded", async () => {

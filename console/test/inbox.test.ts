@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { complete, focuses, has, inbox, input, lists, NOTE, TEAM } from "./inbox.ts";
 import { LOAD_INSTANCES } from "./loaded-server.ts";
 import { jobUserTask, line } from "./models.ts";
+import { holdState } from "./person.ts";
 import { PASSWORD } from "./protected-server.ts";
 import { until } from "./until.ts";
 
@@ -13,23 +14,27 @@ it("finds tasks by words and by a variable, and saves the filter for one user", 
   await start("find", "Müller-4711", { amount: 620 });
   await start("find", "Meier-4712", { amount: 20 });
   const me = await as("ada", "/tasks?process=find");
+  const openSaved = async () => {
+    await me.press(/^Filters/);
+    await me.page.getByText("Saved filters", { exact: true }).click();
+  };
   await me.type("Find tasks", "471 MÜLL refund");
   await lists(me, "Müller-4711");
   await me.type("Find tasks", "amount > x");
   await me.sees("is not a condition");
   await me.type("Find tasks", "amount < 500");
   await lists(me, "Meier-4712");
-  await me.page.getByText("Saved filters", { exact: true }).click();
+  await openSaved();
   await me.type("Filter name", "Small");
   await me.key("Enter");
   await me.page.goto("/console/tasks");
-  await me.page.getByText("Saved filters", { exact: true }).click();
+  await openSaved();
   await me.press("Small");
   await lists(me, "Meier-4712");
   await has(me, "Find tasks", "amount < 500");
   await me.logOut();
   await me.logIn("ben", PASSWORD);
-  await me.page.getByText("Saved filters", { exact: true }).click();
+  await openSaved();
   await me.sees("No saved filters");
 });
 
@@ -88,8 +93,9 @@ it("records who completed an unclaimed task, and not whom a listener denied", as
   expect(await cal.page.getByRole("button", { name: "Claim" }).count()).toBe(0);
   await Promise.all([complete(cal), answer(false)]);
   expect(await taskOf(started)).toMatchObject({ completedBy: "cal", assignee: null });
-  await ada.page.reload();
   await ada.page.locator("dt:text-is('Completed by') + dd:text-is('cal')").waitFor();
+  await has(ada, "note", "denied");
+  await ada.press("Discard draft");
   await has(ada, "note", "allowed");
 });
 
@@ -103,6 +109,7 @@ it("reassigns a task, unless its assignee has changed, and keeps the former one 
   await api("POST", `/user-tasks/${started.key}/assignment`, { assignee: "ada" });
   const ada = await as("ada", started.path);
   await ada.type("note", "late");
+  await holdState(ada);
   await me.type("New assignee", "ben");
   await me.key("Enter");
   await me.sees("its assignee has changed");

@@ -180,6 +180,20 @@ export class Person {
   }
 }
 
+/** Keeps the page from following its open task until the user's next click. */
+export async function holdState({ page }: Person): Promise<void> {
+  const isClicked = await page.evaluateHandle(() => ({
+    done: new Promise((resolve) => addEventListener("click", resolve, { capture: true })),
+  }));
+  await page.route(/\/user-tasks\/\d+$/, async (route) => {
+    // The page may have closed, or aborted the request.
+    await isClicked.evaluate((it) => it.done.then(() => 0)).catch(() => undefined);
+    await route.continue().catch(() => undefined);
+  });
+  // No earlier poll is in flight once the next has started.
+  await page.waitForRequest(/\/user-tasks\/\d+$/);
+}
+
 export const browse = (): Promise<Browser> =>
   chromium.launch({
     executablePath: browserPath(),

@@ -1,4 +1,4 @@
-/** The task list's filters and sort orders, and the diagram beside a task. */
+/** The task list's filters and sort orders, and the diagram of a task. */
 import { expect, it } from "vitest";
 import { lists } from "./inbox.ts";
 import { forEach, jobUserTask, line, userTask } from "./models.ts";
@@ -44,6 +44,9 @@ const NATIVE = userTask(
 it("sorts native tasks, and filters them by process and candidate", async () => {
   await threeTasks("tf-sort", NATIVE);
   const me = await at("/tasks");
+  await me.page.getByLabel("Find tasks").waitFor();
+  expect(await me.page.locator(".filters :is(input, select):visible").count()).toBe(1);
+  await me.press("Filters");
   await filter(me, "Process", "tf-sort");
   await lists(me, "b", "c", "a");
   await sort(me, "Earliest due date");
@@ -60,6 +63,7 @@ it("sorts native tasks, and filters them by process and candidate", async () => 
 it("filters native tasks by date and priority, and keeps the filter when one is completed", async () => {
   await threeTasks("tf-native", NATIVE);
   const me = await at("/tasks?process=tf-native&sort=priority", { timezoneId: "Asia/Tokyo" });
+  await me.press(/^Filters/);
   await me.press("Dates and priority");
   for (const [label, text, ...ids] of [
     // 21:00 in Tokyo is 12:00 UTC: "from" includes that instant and "before" does not.
@@ -81,6 +85,7 @@ it("filters native tasks by date and priority, and keeps the filter when one is 
   await lists(me, "c", "b");
 
   await me.page.locator(".task").first().click();
+  await me.page.getByText("Process diagram").click();
   await me.page.locator('.diagram .chosen[data-element-id="check"]').waitFor();
   expect(await me.barriers()).toEqual([]);
   await me.press("Complete and next");
@@ -94,6 +99,7 @@ it("filters job-based tasks, and says what does not apply to them", async () => 
   await threeTasks("tf-job", jobUserTask("check", "Check", ATTRIBUTES));
   const me = await at("/tasks?process=tf-job&sort=dueDate");
   await lists(me, "c", "a", "b");
+  await me.press(/^Filters/);
   await filter(me, "Candidate user", "ann");
   await lists(me, "c", "a");
   await me.press("Dates and priority");
@@ -107,6 +113,7 @@ it("filters job-based tasks, and says what does not apply to them", async () => 
   await filter(me, "Due before", "2031-01-04T12:00");
   await lists(me, "c");
   await me.page.locator(".task").click();
+  await me.page.getByText("Process diagram").click();
   await me.page.locator('.diagram .chosen[data-element-id="check"]').waitFor();
   await me.press("Complete and next");
   await me.sees("Choose a task.");

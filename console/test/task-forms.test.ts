@@ -186,7 +186,7 @@ it("sends the consequences of an edit, but keeps values that the form cannot sho
   });
 });
 
-it("shows newer values of unedited fields, and creates the variables that are still missing", async () => {
+it("shows newer values of read-only fields, asks about editable ones, and creates the variables that are still missing", async () => {
   const { me, key } = await open(
     "tf-newer",
     [
@@ -205,9 +205,11 @@ it("shows newer values of unedited fields, and creates the variables that are st
     customer: { name: "A", city: "Ulm", id: 7 },
   });
   await me.press("Complete and next");
-  await me.page.getByLabel("Change of customer.city").waitFor();
-  expect(await me.page.getByRole("textbox", { name: "customer.city" }).inputValue()).toBe("Ulm");
-  await complete(me);
+  await me.page.getByLabel("Change of total").waitFor();
+  await me.press("Complete and next");
+  await me.page.getByLabel("Conflict in customer.city").waitFor();
+  expect(await me.page.getByRole("textbox", { name: "customer.city" }).inputValue()).toBe("Bonn");
+  await complete(me, "Complete with the current values");
   expect(await variablesOf(key)).toEqual({
     total: "2",
     status: '"new"',
@@ -310,14 +312,14 @@ it.each([
     await me.press("Complete and next");
     await me.sees("Nothing was saved");
     expect(await me.page.getByLabel("Conflict in note").locator("dd").allInnerTexts()).toEqual([
-      '"first"',
-      '"second"',
-      '"mine"',
+      "first",
+      "second",
+      "mine",
     ]);
     expect(await me.barriers()).toEqual([]);
     await setVariables(key, { note: "third" });
     await me.press(`Complete with ${choice} values`);
-    await me.sees('"third"');
+    await me.sees("third");
     expect(await variablesOf(key)).toEqual({ note: '"third"', other: '""' });
     await complete(me, `Complete with ${choice} values`);
     expect(await variablesOf(key)).toEqual({ note, other: '"typed"' });

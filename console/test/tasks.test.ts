@@ -3,7 +3,7 @@ import type { Route } from "playwright-core";
 import { expect, it } from "vitest";
 import { field, form, startFormTask } from "./forms.ts";
 import { forEach, jobUserTask, line, userTask } from "./models.ts";
-import type { Person } from "./person.ts";
+import { holdState, type Person } from "./person.ts";
 import { deploy, search, start, stateOf, untilCount, variablesOf } from "./server.ts";
 import { session } from "./session.ts";
 
@@ -88,10 +88,11 @@ it("lets only one of two users claim a task", async () => {
     await me.key("Tab");
     await me.page.getByRole("button", { name: "Claim", exact: true }).waitFor();
   }
+  await holdState(second);
   await first.press("Claim");
   await first.sees("Assigned to first");
   await second.press("Claim");
-  await second.page.getByRole("alert").waitFor();
+  await second.sees("Somebody else claimed this task first.");
   await second.sees("Assigned to first");
   await second.page.getByRole("button", { name: "Complete and next", disabled: true }).waitFor();
   expect((await taskOf(key)).assignee).toBe("first");

@@ -64,12 +64,16 @@ it("gives a worker the instructions, values in the rows, a search by value, and 
   const image = { type: "image", source: "http://127.0.0.1:9/logo.png", alt: "Logo" };
   await loaded.server.deploy({
     "a.bpmn": line("told", "Refunds", [{ ...check, xml }]),
-    "a.form": form("told", [image]),
+    "a.form": form("told", [
+      image,
+      field("textfield", "customer.name", { label: "Customer" }),
+      field("number", "total", { label: "Total" }),
+    ]),
   });
   await start("told", "a", { customer: { name: "Zoë Müller" }, total: 30 });
-  await start("told", "b", { customer: { name: "Ben Ali" }, total: 40 });
+  await start("told", "b", { customer: { name: "Ben Ali" }, total: 40, net: 33 });
   const me = await as("ada", "/tasks?process=told", { viewport: { width: 390, height: 844 } });
-  await me.sees("Ben Ali · total 40");
+  await me.sees(/^Customer: Ben Ali · Total: 40$/);
   expect(
     await me.page.getByRole("banner").getByRole("navigation").getByRole("link").allInnerTexts(),
   ).toEqual(["Tasks"]);

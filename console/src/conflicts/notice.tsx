@@ -16,20 +16,29 @@ const VERSIONS = [
   ["mine", "Yours"],
 ] as const;
 
+/** How names and values are written for the user. */
+export interface Wording {
+  label(name: string): string;
+  /** One text for each version of a value. */
+  texts(name: string, versions: readonly (string | undefined)[]): string[];
+}
+
 interface Props {
   error: unknown;
+  /** Without it, values are shown as JSON under their names. */
+  wording?: Wording | undefined;
   /** The verb of the action that a choice repeats. */
   action: string;
   onResolve: (resolution: Resolution) => void;
 }
 
-export function SaveError({ error, action, onResolve }: Props) {
+export function SaveError({ error, wording, action, onResolve }: Props) {
   if (error instanceof ChangedError) {
     return (
       <div class="stack">
         <Failed error={error} />
         {error.changes.map((it) => (
-          <Versions key={it.name} of={it} label={`Change of ${it.name}`} />
+          <Versions key={it.name} of={it} title="Change of" wording={wording} />
         ))}
       </div>
     );
@@ -40,7 +49,7 @@ export function SaveError({ error, action, onResolve }: Props) {
     <div class="stack">
       <Failed error={error} />
       {conflicts.map((it) => (
-        <Versions key={it.name} of={it} label={`Conflict in ${it.name}`} />
+        <Versions key={it.name} of={it} title="Conflict in" wording={wording} />
       ))}
       <div class="row">
         <Button onClick={() => onResolve({ keep: "current", conflicts })}>
@@ -54,15 +63,26 @@ export function SaveError({ error, action, onResolve }: Props) {
   );
 }
 
-function Versions({ of, label }: { of: Change & Partial<Edit>; label: string }) {
+interface VersionsProps extends Pick<Props, "wording"> {
+  of: Change & Partial<Edit>;
+  title: string;
+}
+
+export function Versions({ of, title, wording }: VersionsProps) {
+  const label = wording?.label(of.name) ?? of.name;
+  const versions = VERSIONS.filter(([version]) => version in of);
+  const values = versions.map(([version]) => of[version]);
+  const texts =
+    wording?.texts(of.name, values) ??
+    values.map((it, at) => (it === undefined ? "not set" : <code key={at}>{pretty(it)}</code>));
   return (
-    <section class="conflict" aria-label={label}>
-      <b>{of.name}</b>
+    <section class="conflict" aria-label={`${title} ${label}`}>
+      <b>{label}</b>
       <dl>
-        {VERSIONS.filter(([version]) => version in of).map(([version, title]) => (
+        {versions.map(([version, heading], at) => (
           <div key={version}>
-            <dt class="quiet">{title}</dt>
-            <dd>{of[version] === undefined ? "not set" : <code>{pretty(of[version])}</code>}</dd>
+            <dt class="quiet">{heading}</dt>
+            <dd>{texts[at]}</dd>
           </div>
         ))}
       </dl>

@@ -46,19 +46,21 @@ export class Resolver {
 
   constructor(private readonly resolution: Resolution | undefined) {}
 
-  /** Notes a current value. `pick` does that too. */
-  observe({ name, current }: Change): void {
-    if (this.resolution?.keep !== "current") return;
+  /** Whether the user chose the current value, and it is still the one that was shown. */
+  keepsCurrent({ name, current }: Change): boolean {
+    if (this.resolution?.keep !== "current") return false;
     const shown = this.resolution.conflicts.find((it) => it.name === name);
-    if (shown && !isSameJson(shown.current, current)) {
-      this.changes.set(name, { name, opened: shown.current, current });
-    }
+    if (!shown) return false;
+    if (isSameJson(shown.current, current)) return true;
+    this.changes.set(name, { name, opened: shown.current, current });
+    return false;
   }
 
   /** The value to store. Call `check` before storing it. */
   pick(edit: Edit): string | undefined {
     const { name, opened, current, mine } = edit;
-    this.observe(edit);
+    // This notes a chosen value that has changed again.
+    this.keepsCurrent(edit);
     if (isSameJson(current, opened) || isSameJson(current, mine)) return mine;
     this.conflicts.push(edit);
     if (this.resolution?.conflicts.some((it) => it.name === name && it.current === current)) {

@@ -1,6 +1,5 @@
 /** User tasks: one of them with its form and variables, and what is done with it. */
 
-import { useQuery } from "@tanstack/preact-query";
 import { call, get, post, Raw } from "../api/client.ts";
 import { searchAll } from "../api/paging.ts";
 import type { FormSchema, UserTask, Variable } from "../api/types.ts";
@@ -17,6 +16,7 @@ export type Task = Omit<
 > & {
   creationDate: string | null;
   isJob?: boolean;
+  isSuspended?: boolean;
 };
 
 export const TASK_SEARCH = "/v2/user-tasks/search";
@@ -39,25 +39,19 @@ export async function readVariables(key: string, signal?: AbortSignal): Promise<
   return (await searchAll<Variable>(path, {}, { signal })).items;
 }
 
+export const readState = (key: string, signal: AbortSignal): Promise<Task> =>
+  get<UserTask>(`/v2/user-tasks/${key}`, signal);
+
+export const readSchema = async (key: string, signal: AbortSignal): Promise<string | undefined> =>
+  (await get<FormSchema | undefined>(`/v2/user-tasks/${key}/form`, signal))?.schema;
+
 export async function readTask(key: string, signal: AbortSignal): Promise<TaskPage> {
-  const path = `/v2/user-tasks/${key}`;
   const [task, form, variables] = await Promise.all([
-    get<UserTask>(path, signal),
-    get<FormSchema | undefined>(`${path}/form`, signal),
+    readState(key, signal),
+    readSchema(key, signal),
     readVariables(key, signal),
   ]);
-  return { task, form: form?.schema, variables };
-}
-
-export function useTask(key: string, read: typeof readTask) {
-  return useQuery({
-    queryKey: ["task", key],
-    queryFn: ({ signal }) => read(key, signal),
-    // A field that somebody types into is not touched by what happens elsewhere.
-    refetchOnWindowFocus: false,
-    staleTime: Number.POSITIVE_INFINITY,
-    gcTime: 0,
-  });
+  return { task, form, variables };
 }
 
 /** Fails if somebody else claimed the task first. */

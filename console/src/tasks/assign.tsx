@@ -2,13 +2,15 @@
 import { useMutation, useQuery } from "@tanstack/preact-query";
 import { useId, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
+import { TenantLabel } from "../access/tenants.tsx";
 import { post } from "../api/client.ts";
 import type { User } from "../api/schema.ts";
 import type { Found } from "../api/types.ts";
 import { Dialog, DialogFooter } from "../parts/dialog.tsx";
 import { Failed } from "../parts/small.tsx";
 import { escaped } from "../search/condition.ts";
-import { assign, type Task } from "./ask.ts";
+import { assign, namesOf, type Task } from "./ask.ts";
+import { plainError } from "./status.ts";
 
 /** Typing narrows the suggestions, and any name can be entered. */
 const SUGGESTIONS_MAX = 20;
@@ -21,7 +23,10 @@ interface Props {
   onClose: () => void;
 }
 
-export function AssignDialog({ task, onAssigned, onFailed, onClose }: Props) {
+export function AssignDialog({ task: live, onAssigned, onFailed, onClose }: Props) {
+  // A change of the assignee while the dialog is open has to fail the first attempt.
+  const [opened, setOpened] = useState<Task | undefined>(live);
+  const task = opened ?? live;
   const access = useAccess();
   const list = useId();
   const [typed, setTyped] = useState("");
@@ -41,7 +46,10 @@ export function AssignDialog({ task, onAssigned, onFailed, onClose }: Props) {
   const save = useMutation({
     mutationFn: (assignee: string) => assign(task, assignee),
     onSuccess: (_, assignee) => onAssigned(assignee),
-    onError: onFailed,
+    onError: () => {
+      setOpened(undefined);
+      return onFailed();
+    },
   });
   return (
     <Dialog title="Assign task" onClose={onClose}>
@@ -52,6 +60,10 @@ export function AssignDialog({ task, onAssigned, onFailed, onClose }: Props) {
           if (!save.isPending) save.mutate(name);
         }}
       >
+        <p>
+          <b>{namesOf(task).name}</b> of {task.processName || task.processDefinitionId}{" "}
+          <TenantLabel of={task} />
+        </p>
         <p class="quiet">
           {task.assignee === null ? "Nobody has it now." : `${task.assignee} has it now.`} Your
           draft is not passed on.
@@ -76,7 +88,7 @@ export function AssignDialog({ task, onAssigned, onFailed, onClose }: Props) {
         <p class="warned" role="status">
           {isUnknown && `There is no user "${name}".`}
         </p>
-        <Failed error={save.error} />
+        <Failed error={plainError(save.error)} />
         <DialogFooter onCancel={onClose}>
           <button type="submit" class="main" aria-disabled={save.isPending}>
             Assign

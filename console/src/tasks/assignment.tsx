@@ -27,14 +27,14 @@ export function Assignment({ task, me, onToggle, onAssigned, onFailed }: Assignm
   });
   return (
     <>
-      {canToggle && (
+      {canToggle && isFree && (
         <Button
-          disabled={isFree && me === ""}
-          aria-keyshortcuts={isFree ? "c" : undefined}
-          title={isFree && me === "" ? 'Enter your name under "I am"' : undefined}
+          disabled={me === ""}
+          aria-keyshortcuts="c"
+          title={me === "" ? 'Enter your name under "I am"' : undefined}
           onClick={onToggle}
         >
-          {isFree ? "Claim" : "Unassign"}
+          Claim
         </Button>
       )}
       {canAssign && (
@@ -42,6 +42,8 @@ export function Assignment({ task, me, onToggle, onAssigned, onFailed }: Assignm
           {isFree ? "Assign to…" : "Reassign to…"}
         </Button>
       )}
+      {/* Not in the place of Claim: a colleague's claim can arrive just before a click. */}
+      {canToggle && !isFree && <Button onClick={onToggle}>Unassign</Button>}
       <span class="quiet">
         {isFree ? "Unassigned" : `Assigned to ${task.assignee}`}
         {task.isJob && ". A job-based user task cannot be claimed or reassigned."}

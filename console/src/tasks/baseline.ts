@@ -3,8 +3,8 @@
  * among its options. That is not an edit, so the baseline follows it.
  */
 import type { Form, FormFieldRegistry } from "@bpmn-io/form-js-viewer";
+import { keyedInstances } from "./field-instances.ts";
 import { type Path, setValue, startsWith } from "./paths.ts";
-import { keyedInstances } from "./read-form.ts";
 
 const CHOICES = ["select", "radio", "checklist", "taglist"];
 

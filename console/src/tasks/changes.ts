@@ -2,6 +2,7 @@
 import { type Edit, type Resolution, Resolver, type Values } from "../conflicts/resolver.ts";
 import { children, isSameJson, object } from "../json.ts";
 import type { Path } from "./paths.ts";
+import { isEmptyJson } from "./value-text.ts";
 
 /** Each text is one JSON object of variables. */
 export interface Filled {
@@ -13,9 +14,12 @@ export interface Filled {
   variables: string;
   /** The value path of each field. */
   fields: readonly Path[];
+  /** Those that the user can edit. */
+  editable: readonly Path[];
 }
 
 const isObject = (json: string | undefined): json is string => json?.startsWith("{") === true;
+const isSet = (json: string | undefined): boolean => json !== undefined && json !== "null";
 const isContainer = (json: string): boolean => /^[[{]/.test(json);
 
 const isBlank = (json: string): boolean =>
@@ -35,19 +39,27 @@ function isUnchanged(opened: string | undefined, mine: string | undefined): bool
 
 /**
  * The variables to send: the edited ones, and those that do not exist yet. Objects are merged member by member. Rows
- * have no identity, so a list is one value. Throws a `ConflictError`.
+ * have no identity, so a list is one value. Throws a `ConflictError` if the value of an editable field has changed,
+ * whether or not the user has touched that field.
  */
 export function changedVariables(filled: Filled, now: Values, resolution?: Resolution): Values {
   const resolver = new Resolver(resolution);
   const fields = new Set(filled.fields.map((path) => path.join(".")));
+  /** The names of the editable fields, and of all that contains one. */
+  const answers = new Set(
+    filled.editable.flatMap((path) => path.map((_, last) => path.slice(0, last + 1).join("."))),
+  );
 
   const merge = (edit: Edit, initial: string | undefined): string | undefined => {
     const { name, opened, current, mine } = edit;
-    resolver.observe(edit);
-    if (opened === mine || (isUnchanged(opened, mine) && isSameJson(opened, current)))
-      return current;
-    if (opened === undefined && isSameJson(mine, initial)) return current ?? mine;
-    if (fields.has(name) || !isObject(mine) || !isObject(current) || !isObject(opened ?? "{}")) {
+    if (resolver.keepsCurrent(edit)) return current;
+    const isChanged = !isSameJson(opened, current);
+    if (!isChanged || !answers.has(name)) {
+      if (opened === mine || (!isChanged && isUnchanged(opened, mine))) return current;
+      if (opened === undefined && isSameJson(mine, initial)) return current ?? mine;
+    } else if (isEmptyJson(current) && isEmptyJson(mine)) return mine;
+    const hasMembers = isObject(mine) && isObject(current) && (isObject(opened) || !isSet(opened));
+    if (fields.has(name) || !hasMembers) {
       return resolver.pick(edit);
     }
     const members = children(current);

@@ -1,32 +1,23 @@
 /** What a form displays of the stored variables, and how it follows a change of them. */
-import {
-  type Form,
-  type FormFieldRegistry,
-  getSchemaVariables,
-  runExpressionEvaluation,
-} from "@bpmn-io/form-js-viewer";
+import { type Form, type FormFieldRegistry, getSchemaVariables } from "@bpmn-io/form-js-viewer";
 import type { Change } from "../conflicts/resolver.ts";
 import { children, isSameJson } from "../json.ts";
-import type { Baseline } from "./baseline.ts";
-import type { ExpressionPasses } from "./expression-passes.ts";
+import { type ExpressionPasses, settled } from "./expression-passes.ts";
+import { domIdOf, editablePaths, type FieldInstance, keyedInstances } from "./field-instances.ts";
+import { bindingsOf, type Component, isSingleField } from "./form-schema.ts";
+import { optionsOf } from "./form-wording.ts";
 import { jsonReader, type Path, setValue, startsWith, valueAt, withJson } from "./paths.ts";
-import { domIdOf, type FieldInstance, keyedInstances } from "./read-form.ts";
-
-interface Component {
-  type?: string;
-  key?: string;
-  path?: string;
-  isRepeating?: boolean;
-  components?: Component[];
-}
+import type { Parts } from "./read-form.ts";
 
 /** The path of each field. A list is one value. */
-function fieldPaths({ type, key, path, isRepeating, components = [] }: Component): Path[] {
-  if (key) return type === "expression" ? [] : [key.split(".")];
-  const prefix = path ? path.split(".") : [];
-  if (isRepeating && path) return [prefix];
-  return components.flatMap(fieldPaths).map((it) => [...prefix, ...it]);
-}
+const fieldPaths = (root: Component): Path[] =>
+  bindingsOf(root)
+    .filter(
+      (it) =>
+        isSingleField(it) ||
+        (it.component.isRepeating && !it.ancestors.some((outer) => outer.isRepeating)),
+    )
+    .map((it) => it.path);
 
 const withoutBindings = ({ key: _, path: __, components, ...rest }: Component): Component => ({
   ...rest,
@@ -42,9 +33,10 @@ export class Displayed {
   private readonly paths: Path[];
 
   constructor(
-    private readonly form: Form,
-    private readonly baseline: Baseline,
+    private readonly parts: Pick<Parts, "form" | "baseline" | "locked">,
     schema: string,
+    /** The stored variables that the form shows, as one JSON object. */
+    public stored: string,
   ) {
     const root: Component = JSON.parse(schema);
     const qualified = [...schema.matchAll(QUALIFIED)].map(([, name = ""]) => name);
@@ -59,19 +51,24 @@ export class Displayed {
   }
 
   /**
-   * Shows the current values where they differ from the stored ones, and returns those changes with the new stored
-   * text. An edited value stays: its change is a conflict.
+   * Shows the current values where they differ from the stored ones, and returns those changes. An editable field keeps
+   * its value, even if the user has not touched it: its change is a conflict.
    */
-  refresh(stored: string, current: string): { stored: string; changes: Change[] } {
-    const [before, now] = [jsonReader(stored), jsonReader(current)];
-    const { data, initialData } = structuredClone(pick(this.form._getState()));
-    const initial = this.baseline.initial();
+  refresh(current: string): Change[] {
+    const { form, baseline, locked } = this.parts;
+    const [before, now] = [jsonReader(this.stored), jsonReader(current)];
+    const [{ data }, initial] = [form._getState(), baseline.initial()];
+    const isRowGone = (path: Path) =>
+      path.some((step, at) => typeof step === "number" && now(path.slice(0, at + 1)) === undefined);
+    const contested = editablePaths(form, locked).filter(
+      (it) => !isSameJson(before(it), now(it)) || isRowGone(it),
+    );
     const changed = (path: Path): Path[] => {
       const [old, next] = [before(path), now(path)];
       if (isSameJson(old, next)) return [];
       const isEdited =
         JSON.stringify(valueAt(data, path)) !== JSON.stringify(valueAt(initial, path));
-      if (!isEdited) return [path];
+      if (!isEdited && !contested.some((it) => startsWith(it, path))) return [path];
       if (this.fields.some((field) => startsWith(path, field))) return [];
       const members = [old, next].flatMap((it) =>
         it?.[0] === "{" ? [...children(it).keys()] : [],
@@ -79,46 +76,60 @@ export class Displayed {
       return [...new Set(members)].flatMap((name) => changed([...path, name]));
     };
     const paths = this.paths.flatMap(changed);
-    if (paths.length === 0) return { stored, changes: [] };
-    const next = paths.reduce((json, path) => withJson(json, path, now(path)), stored);
-    const initialized = this.form._getInitializedFieldData(JSON.parse(next));
-    for (const path of paths) {
+    this.show(paths.map((it) => [it, now(it)]));
+    return paths.map((it) => ({ name: it.join("."), opened: before(it), current: now(it) }));
+  }
+
+  /**
+   * Replaces the user's values with the current ones, at the user's request, so that the form computes and validates with
+   * them. Returns whether that has revealed further fields.
+   */
+  async adopt(changes: readonly Change[]): Promise<boolean> {
+    const { form } = this.parts;
+    const visible = new Set(keyedInstances(form).map((it) => it.id));
+    this.show(changes.map((it) => [it.name.split("."), it.current]));
+    await settled(form);
+    return keyedInstances(form).some((it) => !visible.has(it.id));
+  }
+
+  private show(values: readonly (readonly [Path, json: string | undefined])[]): void {
+    if (values.length === 0) return;
+    const { form, baseline } = this.parts;
+    const { data, initialData } = structuredClone(pick(form._getState()));
+    this.stored = values.reduce((all, [path, json]) => withJson(all, path, json), this.stored);
+    const initialized = form._getInitializedFieldData(JSON.parse(this.stored));
+    for (const [path] of values) {
       for (const it of [data, initialData]) {
         setValue(it, path, structuredClone(valueAt(initialized, path)));
       }
     }
-    this.baseline.replaced(paths);
-    (this.form.get("expressionLoopPreventer") as ExpressionPasses).reset();
-    this.form._setState({ data, initialData });
-    const changes = paths.map((it) => ({
-      name: it.join("."),
-      opened: before(it),
-      current: now(it),
-    }));
-    return { stored: next, changes };
+    baseline.replaced(values.map(([path]) => path));
+    (form.get("expressionLoopPreventer") as ExpressionPasses).reset();
+    form._setState({ data, initialData });
   }
 
-  /** The stored values that their fields cannot show, wholly or in part, each with its name. */
-  unshown(stored: string): [name: string, json: string][] {
-    const [read, initial] = [jsonReader(stored), this.baseline.initial()];
-    const fields = this.form.get("formFieldRegistry") as FormFieldRegistry;
-    return keyedInstances(this.form).flatMap((instance): [string, string][] => {
+  /** The stored values that their fields cannot show, wholly or in part. */
+  unshown(): [path: Path, json: string][] {
+    const { form, baseline } = this.parts;
+    const [read, initial] = [jsonReader(this.stored), baseline.initial()];
+    const fields = form.get("formFieldRegistry") as FormFieldRegistry;
+    return keyedInstances(form).flatMap((instance): [Path, string][] => {
       const { type } = fields.get(instance.id);
-      const path = this.baseline.original(instance.valuePath);
+      const path = baseline.original(instance.valuePath);
       const [json, shown] = [read(path), valueAt(initial, path)];
       if (!json || ["null", '""', "[]"].includes(json)) return [];
       if (type === "filepicker" || type === "expression") return [];
       // The date picker drops a date that it does not offer.
-      const date = document.getElementById(`${domIdOf(this.form, instance)}-date`);
+      const date = document.getElementById(`${domIdOf(form, instance)}-date`);
       const isDropped = date instanceof HTMLInputElement && date.value === "";
       const isLost = Array.isArray(shown)
         ? json[0] !== "[" || shown.length < children(json).size
         : shown === null || shown === "" || (type === "checkbox" && json !== String(shown));
       const isUnshown =
         isLost ||
-        lacksOption(this.form, instance, shown) ||
-        (isDropped && !this.baseline.isTouched(instance.valuePath));
-      return isUnshown ? [[instance.valuePath.join("."), json]] : [];
+        lacksOption(form, instance, shown) ||
+        (isDropped && !baseline.isTouched(instance.valuePath));
+      return isUnshown ? [[instance.valuePath, json]] : [];
     });
   }
 }
@@ -128,16 +139,10 @@ function lacksOption(form: Form, instance: FieldInstance, value: unknown): boole
   const field = (form.get("formFieldRegistry") as FormFieldRegistry).get(instance.id);
   const { values, valuesKey, valuesExpression } = field;
   if (valuesKey === undefined && (values !== undefined || !valuesExpression)) return false;
-  const options: unknown =
-    valuesKey === undefined
-      ? runExpressionEvaluation(
-          form.get("expressionLanguage"),
-          valuesExpression,
-          instance.expressionContextInfo,
-        )
-      : form._getState().initialData[valuesKey];
   const offered = new Set(
-    (Array.isArray(options) ? options : []).map((it) => JSON.stringify(it?.value ?? it)),
+    optionsOf(form, field, instance.expressionContextInfo).map((it) =>
+      JSON.stringify((it as { value?: unknown } | null)?.value ?? it),
+    ),
   );
   return [value].flat().some((it) => !offered.has(JSON.stringify(it)));
 }

@@ -1,7 +1,7 @@
 /** The draft of the open task, and what the user is told about it. */
 import { useEffect, useRef, useState } from "preact/hooks";
+import { Versions, type Wording } from "../conflicts/notice.tsx";
 import type { Values } from "../conflicts/resolver.ts";
-import { pretty } from "../json.ts";
 import { Button, Failed, Time } from "../parts/small.tsx";
 import type { Task } from "./ask.ts";
 import { baseOf, changedSince, type Drafts, type Edits, namesIn, withBase } from "./drafts.ts";
@@ -25,12 +25,10 @@ export function useDraft(drafts: Drafts, task: Task, current: Values) {
     isDiscarded.current = true;
     drafts.remove(key);
   };
-  const hasEnded = task.completionDate !== null;
+  // The storage may have room by now.
   useEffect(() => {
-    if (hasEnded) discard();
-    // The storage may have room by now.
-    else if (drafts.isUnstored(key)) save(drafts.of(task));
-  }, [hasEnded]);
+    if (drafts.isUnstored(key)) save(drafts.of(task));
+  }, []);
   return {
     restored,
     opened: opened.current,
@@ -42,19 +40,28 @@ export function useDraft(drafts: Drafts, task: Task, current: Values) {
     exists,
     failure,
     discard,
-    saveForm: (form: FormEdits | undefined) =>
-      save(form && { form, base: baseOf(opened.current, new Map(form.values).keys()) }),
+    saveForm: (form: FormEdits | undefined) => {
+      // An untouched field holds an answer too, which the draft has to restore.
+      const names = [...new Map(form?.values).keys(), ...(form?.editable ?? [])];
+      save(form && { form, base: baseOf(opened.current, names) });
+    },
     saveText: (text: string) =>
       save(text.trim() === "" ? undefined : { text, base: baseOf(opened.current, namesIn(text)) }),
   };
 }
 
-type Draft = ReturnType<typeof useDraft>;
+export type Draft = ReturnType<typeof useDraft>;
+
+interface NoticeProps {
+  draft: Draft;
+  wording: Wording | undefined;
+}
 
 /** Above the form: that it shows a draft, and what the draft lacks or hides. */
-export function DraftNotice({ draft: { restored, current } }: { draft: Draft }) {
+export function DraftNotice({ draft: { restored, current }, wording }: NoticeProps) {
   if (!restored) return null;
-  const changed = changedSince(current, restored);
+  // The labels come with the form.
+  const changed = restored.form && !wording ? [] : changedSince(current, restored);
   return (
     <div class="stack">
       <p class="quiet">
@@ -65,11 +72,9 @@ export function DraftNotice({ draft: { restored, current } }: { draft: Draft }) 
       )}
       {changed.length > 0 && (
         <div class="told warned stack">
-          <p>These variables changed after you began it. Their current values are:</p>
-          {changed.map((name) => (
-            <pre key={name}>
-              {name}: {pretty(current.get(name) ?? "") || "not set"}
-            </pre>
+          <p>These values have changed since you began it:</p>
+          {changed.map((it) => (
+            <Versions key={it.name} of={it} title="Newer value of" wording={wording} />
           ))}
         </div>
       )}

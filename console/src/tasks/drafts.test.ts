@@ -48,5 +48,5 @@ it("starts edited variables from their old values, and all others from the curre
   const current = new Map(Object.entries({ a: "2", b: "2", c: "1", d: "2" }));
   const draft = { base: baseOf(opened, namesIn('{"a": "b", "c" : 5, "d": "\\": ')) };
   expect(Object.fromEntries(withBase(current, draft))).toEqual({ a: "1", b: "2", c: "1" });
-  expect(changedSince(current, draft)).toEqual(["a", "d"]);
+  expect(changedSince(current, draft).map((it) => it.name)).toEqual(["a", "d"]);
 });

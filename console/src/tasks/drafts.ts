@@ -1,5 +1,5 @@
 /** One user's unsent input for each task. */
-import type { Values } from "../conflicts/resolver.ts";
+import type { Change, Values } from "../conflicts/resolver.ts";
 import { taskDraftPrefix } from "../draft-keys.ts";
 import { DraftStore } from "../draft-store.ts";
 import { isSameJson } from "../json.ts";
@@ -7,7 +7,7 @@ import type { Task } from "./ask.ts";
 import type { FormEdits } from "./form-draft.ts";
 
 export interface Edits {
-  /** The edited variables as they were before the first edit, as JSON texts; `null` if they did not exist. */
+  /** The variables that are edited or have an editable field, as they were before the first edit, as JSON texts; `null` if they did not exist. */
   base: [name: string, json: string | null][];
   form?: FormEdits;
   /** The JSON that was typed into a task without a form. */
@@ -86,7 +86,7 @@ export function withBase(current: Values, draft: Edits | undefined): Values {
 }
 
 /** The variables of a draft that have changed since it began. */
-export const changedSince = (current: Values, draft: Edits): string[] =>
+export const changedSince = (current: Values, draft: Edits): Change[] =>
   draft.base
-    .filter(([name, json]) => !isSameJson(current.get(name), json ?? undefined))
-    .map(([name]) => name);
+    .map(([name, json]) => ({ name, opened: json ?? undefined, current: current.get(name) }))
+    .filter((it) => !isSameJson(it.opened, it.current));

@@ -1,4 +1,5 @@
-/** The fields above the task list. */
+/** The search field above the task list, and the filters that fold away under it. */
+import { type ComponentChildren, Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { TenantFilter } from "../access/tenants.tsx";
 import { change, usePlace } from "../address.ts";
@@ -11,13 +12,18 @@ import { TaskSearch } from "./search.tsx";
 const FIELD_PARAMETERS = ["tenant", "process", "group", "user", "completedBy", ...RANGE_PARAMETERS];
 export const FILTER_PARAMETERS = ["q", ...FIELD_PARAMETERS];
 
-export function TaskFilters({ filter }: { filter: TaskFilter }) {
+interface Props {
+  filter: TaskFilter;
+  /** Further controls among the filters. */
+  children: ComponentChildren;
+}
+
+export function TaskFilters({ filter, children }: Props) {
   const { query } = usePlace();
   const { list, sort, tenant, process = "", myGroups } = filter;
   const ranges = RANGE_PARAMETERS.filter((it) => query.has(it)).length;
   const [showsRanges, setShowsRanges] = useState(ranges > 0);
-  // Only a narrow screen folds the fields away.
-  const [showsFields, setShowsFields] = useState(false);
+  const [showsFields, setShowsFields] = useState(filter.faults.length > 0);
   const fields = FIELD_PARAMETERS.filter((it) => query.has(it)).length;
   const sorts = [...SORTS].filter(
     ([it]) => it === sort || it !== "-completionDate" || list === "done",
@@ -55,23 +61,26 @@ export function TaskFilters({ filter }: { filter: TaskFilter }) {
         empty={SORTS.get(defaultSort(list)) ?? ""}
         options={sorts.filter(([it]) => it !== defaultSort(list) || it === query.get("sort"))}
       />
-      <Button aria-expanded={showsRanges} onClick={() => setShowsRanges(!showsRanges)}>
+      <Button
+        class="task-wide"
+        aria-expanded={showsRanges}
+        onClick={() => setShowsRanges(!showsRanges)}
+      >
         Dates and priority{ranges > 0 && <span class="count">{ranges}</span>}
       </Button>
       {showsRanges && (
-        <div class="row task-ranges">
+        <>
           {DATES.map(({ name, title }) => (
-            <div class="row" key={name}>
+            <Fragment key={name}>
               <TimeFilter name={`${name}From`} title={`${title} from`} />
               <TimeFilter name={`${name}Before`} title={`${title} before`} />
-            </div>
+            </Fragment>
           ))}
-          <div class="row">
-            <TextFilter name="priorityMin" title="Min. priority" size={6} placeholder="0" />
-            <TextFilter name="priorityMax" title="Max. priority" size={6} placeholder="100" />
-          </div>
-        </div>
+          <TextFilter name="priorityMin" title="Min. priority" size={6} placeholder="0" />
+          <TextFilter name="priorityMax" title="Max. priority" size={6} placeholder="100" />
+        </>
       )}
+      {children}
     </FilterBar>
   );
 }

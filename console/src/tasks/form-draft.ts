@@ -3,13 +3,15 @@ import type { Form, FormFieldRegistry } from "@bpmn-io/form-js-viewer";
 import { isInexact } from "../json.ts";
 import type { Baseline } from "./baseline.ts";
 import { isFileKey } from "./document-fields.tsx";
+import { domIdOf, editablePaths, keyedInstances } from "./field-instances.ts";
 import { afterPaint } from "./paint.ts";
 import { type Path, type Tree, valueAt } from "./paths.ts";
-import { domIdOf, keyedInstances } from "./read-form.ts";
 
 export interface FormEdits {
   /** The form's data for each edited variable. */
   values: [name: string, value: unknown][];
+  /** The variables that have an editable field, edited or not. Drafts of earlier releases lack it. */
+  editable?: string[];
   /** See `Baseline`. */
   removed: Path[];
   cleared: [Path, unknown][];
@@ -35,7 +37,7 @@ function numberInputs(form: Form): Map<string, HTMLInputElement> {
 }
 
 /** Nothing if the form is as it was opened. */
-function readEdits(form: Form, baseline: Baseline): FormEdits | undefined {
+function readEdits({ form, baseline, locked }: Tracking): FormEdits | undefined {
   const initial = baseline.initial() as Tree;
   let hasFiles = false;
   const withoutFiles = (value: unknown, path: Path): unknown => {
@@ -64,12 +66,15 @@ function readEdits(form: Form, baseline: Baseline): FormEdits | undefined {
   );
   if (values.length === 0 && !hasFiles) return undefined;
   const cleared = baseline.cleared.filter(([[first]]) => values.some(([name]) => name === first));
-  return { values, removed: [...baseline.removed], cleared, digits, hasFiles };
+  const editable = [...new Set(editablePaths(form, locked).map(([name]) => String(name)))];
+  return { values, editable, removed: [...baseline.removed], cleared, digits, hasFiles };
 }
 
 interface Tracking {
   form: Form;
   baseline: Baseline;
+  /** The ids of the read-only field instances. */
+  locked: ReadonlySet<string>;
   container: HTMLElement;
   signal: AbortSignal;
   /** The edits to start with. */
@@ -78,17 +83,11 @@ interface Tracking {
 }
 
 /** Call it before the schema is imported. Only changes after an action of the user are reported. */
-export function trackEdits({
-  form,
-  baseline,
-  container,
-  signal,
-  restored,
-  onEdit,
-}: Tracking): void {
+export function trackEdits(tracking: Tracking): void {
+  const { form, baseline, container, signal, restored, onEdit } = tracking;
   let hasActed = false;
   const report = () => {
-    if (hasActed && !signal.aborted) onEdit(readEdits(form, baseline));
+    if (hasActed && !signal.aborted) onEdit(readEdits(tracking));
   };
   for (const type of ["input", "change", "keydown", "mousedown", "click"]) {
     const act = (event: Event) => {

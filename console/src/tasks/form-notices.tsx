@@ -1,7 +1,10 @@
-/** What a form holds or refers to, but cannot show. */
+/** Notices above a form: its invalid fields, and what it holds or refers to but cannot show. */
 import { useMemo, useState } from "preact/hooks";
+import { many } from "../format.ts";
 import { children, inexactNumbers } from "../json.ts";
 import { useListener } from "../parts/listener.ts";
+import { Button } from "../parts/small.tsx";
+import type { InvalidField } from "./invalid-fields.ts";
 
 const LISTED_MAX = 10;
 const CHARS_MAX = 200;
@@ -14,6 +17,25 @@ function List({ items }: { items: readonly string[] }) {
       ))}
       {items.length > LISTED_MAX && <li>and {items.length - LISTED_MAX} more</li>}
     </ul>
+  );
+}
+
+export function ErrorSummary({ fields }: { fields: readonly InvalidField[] }) {
+  if (fields.length === 0) return null;
+  return (
+    <div class="failed error-summary" role="alert">
+      <b>Not submitted. Check {many(fields.length, "field")}:</b>
+      <ul class="changes">
+        {fields.slice(0, LISTED_MAX).map((it, at) => (
+          <li key={at}>
+            <Button onClick={it.focus}>
+              {it.label}: {it.message}
+            </Button>
+          </li>
+        ))}
+        {fields.length > LISTED_MAX && <li>and {fields.length - LISTED_MAX} more</li>}
+      </ul>
+    </div>
   );
 }
 
@@ -36,7 +58,7 @@ export function RoundedNumbers({ stored }: { stored: string }) {
 }
 
 interface UnshownProps {
-  values: readonly (readonly [name: string, json: string])[];
+  values: readonly (readonly [label: string, json: string])[];
   isReadOnly: boolean;
 }
 
@@ -48,7 +70,7 @@ export function UnshownValues({ values, isReadOnly }: UnshownProps) {
         These stored values do not fit their fields.
         {!isReadOnly && " They are kept unless you edit them, but a checkbox stores what it shows."}
       </p>
-      <List items={values.map(([name, json]) => `${name}: ${json}`)} />
+      <List items={values.map(([label, json]) => `${label}: ${json}`)} />
     </section>
   );
 }

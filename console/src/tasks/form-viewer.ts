@@ -8,6 +8,8 @@ export { registerDocumentFields } from "./document-fields.tsx";
 export { addDropdownRoles } from "./dropdown-roles.ts";
 export { EXPRESSION_MODULE } from "./expression-passes.ts";
 export { trackEdits } from "./form-draft.ts";
+export { FormWording } from "./form-wording.ts";
+export { revealInvalid } from "./invalid-fields.ts";
 export { afterPaint } from "./paint.ts";
 export { readForm } from "./read-form.ts";
 export { enforceReadOnly } from "./read-only.ts";

@@ -2,27 +2,27 @@
 import type { Form } from "@bpmn-io/form-js-viewer";
 import { createPortal, Fragment, type RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Change } from "../conflicts/resolver.ts";
+import type { Wording } from "../conflicts/notice.tsx";
 import { bytes } from "../format.ts";
 import { Loading } from "../parts/small.tsx";
 import { useZone } from "../parts/zone.tsx";
 import { LOCAL } from "../zone.ts";
 import type { Filled } from "./changes.ts";
+import type { Displayed } from "./displayed.ts";
 import type { Portal } from "./document-fields.tsx";
 import type { FormEdits } from "./form-draft.ts";
-import { BlockedContent, RoundedNumbers, UnshownValues } from "./form-notices.tsx";
+import { BlockedContent, ErrorSummary, RoundedNumbers, UnshownValues } from "./form-notices.tsx";
+import { bindingsOf } from "./form-schema.ts";
+import type { InvalidField } from "./invalid-fields.ts";
 import "./form.css";
 
 export interface FormHandle {
   /**
-   * Uploads the chosen files, and returns what was filled in. Returns nothing when a field has a fault, which
+   * Uploads the chosen files, and returns what was filled in. Returns nothing when a field is invalid, which
    * the form shows. Fails if an upload fails, or if the form is closed during one.
    */
   submit: () => Promise<Filled | undefined>;
-  /** The names of the variables that it displays. */
-  displayed: readonly string[];
-  /** Shows the current variables, one JSON object, where the user has not edited them. Returns what changed. */
-  refresh: (current: string) => { stored: string; changes: Change[] };
+  displayed: Displayed;
 }
 
 interface Props {
@@ -39,6 +39,8 @@ interface Props {
   restored?: FormEdits | undefined;
   /** Called after each edit; without edits if the form is as it was stored. */
   onEdit?: (edits: FormEdits | undefined) => void;
+  /** Called once the form is shown. */
+  onReady?: (wording: Wording) => void;
   /** Called when the user presses a submit button of the form itself. */
   onSubmit: () => void;
 }
@@ -56,17 +58,18 @@ export function FormView({
   tenant,
   restored,
   onEdit,
+  onReady,
   onSubmit,
 }: Props) {
   const place = useRef<HTMLDivElement>(null);
   const [state, setState] = useState<"loading" | "ready" | Error>("loading");
   // What is typed must survive an update of the page: the form is made once for a schema.
-  const stored = useRef(variables);
+  const [opened] = useState(variables);
+  const viewed = useRef<Form>(undefined);
   const [unshown, setUnshown] = useState<readonly [string, string][]>([]);
-  // A change of rights creates the form again.
-  const edits = useRef(restored);
-  const report = useRef(onEdit);
-  report.current = onEdit;
+  const [invalid, setInvalid] = useState<readonly InvalidField[]>([]);
+  const latest = useRef({ isReadOnly, onEdit });
+  latest.current = { isReadOnly, onEdit };
   const [portals, setPortals] = useState<readonly Portal[]>([]);
   const [uploading, setUploading] = useState<File>();
   const zone = useZone();
@@ -95,40 +98,46 @@ export function FormView({
       viewer.trackEdits({
         form,
         baseline,
+        locked,
         container: options.container,
         signal: mounted.signal,
-        restored: edits.current,
-        onEdit: (now) => {
-          edits.current = now;
-          report.current?.(now);
-        },
+        restored,
+        onEdit: (edits) => latest.current.isReadOnly || latest.current.onEdit?.(edits),
       });
       const { container } = options;
       const typing = new viewer.Typing(container, mounted.signal);
       const parts = { form, baseline, container, uploads, typing, locked };
-      const displayed = new viewer.Displayed(form, baseline, schema);
+      const displayed = new viewer.Displayed(parts, schema, opened);
+      const wording = new viewer.FormWording(form, bindingsOf(JSON.parse(schema)));
       form.on("changed", () => {
         // Fields clear their values in effects, and the date picker in a later one.
         viewer
           .afterPaint()
           .then(viewer.afterPaint)
           .then(() => {
-            const now = mounted.signal.aborted ? [] : displayed.unshown(stored.current);
+            const values = mounted.signal.aborted ? [] : displayed.unshown();
+            const now = values.map(([at, json]): [string, string] => [wording.labelAt(at), json]);
             setUnshown((before) => (String(before) === String(now) ? before : now));
           });
       });
-      await form.importSchema(JSON.parse(schema), JSON.parse(stored.current));
-      if (isReadOnly) form.setProperty("readOnly", true);
-      handle.current = {
-        submit: () => viewer.readForm(parts, stored.current).finally(() => setUploading(undefined)),
-        displayed: displayed.variables,
-        refresh: (current) => {
-          const refreshed = displayed.refresh(stored.current, current);
-          stored.current = refreshed.stored;
-          return refreshed;
-        },
+      await form.importSchema(JSON.parse(schema), JSON.parse(opened));
+      if (latest.current.isReadOnly) form.setProperty("readOnly", true);
+      const submit = async () => {
+        setInvalid([]);
+        const filled = await viewer
+          .readForm(parts, displayed.stored)
+          .finally(() => setUploading(undefined));
+        if (filled) return filled;
+        const fields = await viewer.revealInvalid(parts.form, container, wording);
+        if (!fields[0]) throw new Error("The form has an invalid value.");
+        setInvalid(fields);
+        await fields[0].focus();
+        return undefined;
       };
+      handle.current = { submit, displayed };
+      viewed.current = form;
       setState("ready");
+      onReady?.(wording);
     };
     show().catch((error: Error) => setState(error));
     return () => {
@@ -136,7 +145,13 @@ export function FormView({
       handle.current = undefined;
       form?.destroy();
     };
-  }, [schema, isReadOnly, tenant, handle]);
+  }, [schema, tenant, handle]);
+  // The inputs stay, with their text and the focus.
+  useEffect(() => {
+    const form = viewed.current;
+    if (form && Boolean(form._getState().properties.readOnly) !== isReadOnly)
+      form.setProperty("readOnly", isReadOnly);
+  }, [isReadOnly, state]);
   const wantsFocus = useRef(takesFocus);
   wantsFocus.current = takesFocus;
   useEffect(() => {
@@ -149,7 +164,8 @@ export function FormView({
       {state === "loading" && <Loading />}
       {state instanceof Error && <p class="failed">The form cannot be shown: {state.message}</p>}
       {zone !== LOCAL && TIME_FIELD.test(schema) && <p class="quiet">Times are in {zone}.</p>}
-      <RoundedNumbers stored={stored.current} />
+      {!isReadOnly && <ErrorSummary fields={invalid} />}
+      <RoundedNumbers stored={handle.current?.displayed.stored ?? opened} />
       <UnshownValues values={unshown} isReadOnly={isReadOnly} />
       <BlockedContent />
       {/* An edit during an upload would not be submitted. */}

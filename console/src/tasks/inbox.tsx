@@ -51,7 +51,7 @@ export function Inbox({ task }: { task?: string }) {
   // The stream reports only the processes whose instances the user may read.
   useLive({ pauseMs: 3_000, isPolled: !readsInstances }, () => refresh(client, ["changing"]));
   // A failure keeps the drafts until the next visit; the list reports its cause.
-  useEffect(() => void removeEndedDrafts(drafts, access).catch(() => undefined), [drafts]);
+  useEffect(() => void removeEndedDrafts(drafts, access, task).catch(() => undefined), [drafts]);
 
   const notice = useNotice(path.join("/"));
   const leave = async (text: string) => {
@@ -81,7 +81,7 @@ export function Inbox({ task }: { task?: string }) {
         <h1 ref={heading} tabIndex={-1}>
           Tasks
         </h1>
-        <nav class="row" aria-label="Lists">
+        <nav class="tabs" aria-label="Lists">
           {listsOf(filter).map((id) => (
             <a
               key={id}
@@ -91,7 +91,6 @@ export function Inbox({ task }: { task?: string }) {
                 ...(filter.sort === "-completionDate" && { sort: "" }),
                 completedBy: "",
               })}
-              class="button"
               aria-current={id === filter.list ? "true" : undefined}
             >
               {LISTS[id]}
@@ -105,16 +104,12 @@ export function Inbox({ task }: { task?: string }) {
             client.invalidateQueries({ queryKey: ["changing"] });
           }}
         />
-        {access.canReadTasks && canSearch(filter) && (
-          <Csv list="user-tasks" search={taskSearch(filter)} />
-        )}
-        <Saved key={prefix} page="tasks" storageKey={`${prefix}filters`} text={saved.toString()} />
         {!user && (
           <label class="row quiet">
             I am
             <input
               defaultValue={me}
-              size={12}
+              size={10}
               placeholder="your name"
               onChange={(event) => {
                 const name = event.currentTarget.value.trim();
@@ -125,12 +120,24 @@ export function Inbox({ task }: { task?: string }) {
           </label>
         )}
       </div>
-      <TaskFilters filter={filter} />
       <p role="status" class={notice ? "told" : "no-notice"}>
         {notice}
       </p>
       <div class={`tasks ${task ? "open" : ""}`}>
-        <TaskList filter={filter} list={list} open={task} drafts={drafts} link={link} />
+        <div class="task-column">
+          <TaskFilters filter={filter}>
+            <Saved
+              key={prefix}
+              page="tasks"
+              storageKey={`${prefix}filters`}
+              text={saved.toString()}
+            />
+            {access.canReadTasks && canSearch(filter) && (
+              <Csv list="user-tasks" search={taskSearch(filter)} />
+            )}
+          </TaskFilters>
+          <TaskList filter={filter} list={list} open={task} drafts={drafts} link={link} />
+        </div>
         {task ? (
           <OneTask
             key={task}

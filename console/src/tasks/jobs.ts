@@ -1,5 +1,5 @@
 /** Job-based user tasks: a user task without `zeebe:userTask` is a job, with its attributes in headers. */
-import { callForText, get, post } from "../api/client.ts";
+import { callForText, get, post, Refusal } from "../api/client.ts";
 import { searchAll } from "../api/paging.ts";
 import type { JobBasedUserTask } from "../api/schema.ts";
 import type { ElementInstance, FormSchema, Found, Variable } from "../api/types.ts";
@@ -20,19 +20,23 @@ export function taskOf({ jobKey, formKey, ...job }: JobBasedUserTask): Task {
   };
 }
 
-export async function readJobTask(key: string, signal: AbortSignal): Promise<TaskPage> {
+export async function readJobState(key: string, signal: AbortSignal): Promise<Task> {
   const filter = { jobKey: key };
   const [job] = (await post<Found<JobBasedUserTask>>(JOB_SEARCH, { filter }, signal)).items;
-  if (!job) throw new Error(`There is no job-based user task with the key ${key}.`);
-  const task = taskOf(job);
+  if (!job) throw new Refusal(404, "", `There is no job-based user task with the key ${key}.`);
+  return taskOf(job);
+}
+
+export async function readJobTask(key: string, signal: AbortSignal): Promise<TaskPage> {
+  const task = await readJobState(key, signal);
   const [form, variables] = await Promise.all([
-    formOf(task, signal),
+    readJobSchema(task, signal),
     readJobVariables(task, signal),
   ]);
   return { task, form, variables };
 }
 
-async function formOf(task: Task, signal: AbortSignal): Promise<string | undefined> {
+export async function readJobSchema(task: Task, signal: AbortSignal): Promise<string | undefined> {
   const { formKey, processDefinitionKey } = task;
   if (formKey === null) return undefined;
   if (!formKey.startsWith(EMBEDDED_FORM)) {

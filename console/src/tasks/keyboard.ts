@@ -1,4 +1,5 @@
 /** Keyboard navigation of the inbox. The list is one tab stop, with a roving `tabindex`. */
+import { useEffect, useRef } from "preact/hooks";
 import { type Actions, useKeys } from "../keys.ts";
 
 /** Like `useKeys`, but not inside a form, where checkboxes and dropdowns are no text fields. */
@@ -30,4 +31,23 @@ export function onRowKey(event: KeyboardEvent): void {
   else if (event.key === "End") rows().at(-1)?.focus();
   else return;
   event.preventDefault();
+}
+
+/** Ctrl+Enter or Cmd+Enter inside the task. It is captured, because the editors have uses of their own for it. */
+export function useSubmitKey(submit: () => void): void {
+  const latest = useRef(submit);
+  latest.current = submit;
+  useEffect(() => {
+    const pressed = (event: KeyboardEvent) => {
+      const { key, ctrlKey, metaKey, target } = event;
+      if (key !== "Enter" || !(ctrlKey || metaKey) || !(target instanceof Element)) return;
+      if (!target.closest(".work") || target.closest("dialog, a")) return;
+      event.preventDefault();
+      event.stopPropagation();
+      // A key that is held down must not complete the next task too.
+      if (!event.repeat) latest.current();
+    };
+    addEventListener("keydown", pressed, true);
+    return () => removeEventListener("keydown", pressed, true);
+  }, []);
 }

@@ -10,9 +10,13 @@ const MISSING_MS = 30 * 86_400_000;
 
 const pruned = new Set<string>();
 
-/** Checks each draft once per page load. */
-export async function removeEndedDrafts(drafts: Drafts, access: Access): Promise<void> {
-  const keys = drafts.ids().filter((it) => /^\d+$/.test(it) && !pruned.has(it));
+/** Checks each draft once per page load. That of the open task stays, so that its user can copy from it. */
+export async function removeEndedDrafts(
+  drafts: Drafts,
+  access: Access,
+  open: string | undefined,
+): Promise<void> {
+  const keys = drafts.ids().filter((it) => /^\d+$/.test(it) && it !== open && !pruned.has(it));
   const search = async <T>(path: string, field: string, isJob: boolean, canRead: boolean) => {
     const $in = keys.filter((it) => drafts.get(it)?.isJob === isJob);
     if ($in.length === 0 || !canRead) return [];

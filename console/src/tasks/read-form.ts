@@ -4,24 +4,10 @@ import type { Uploads } from "../documents/upload.ts";
 import type { Baseline } from "./baseline.ts";
 import type { Filled } from "./changes.ts";
 import { settled } from "./expression-passes.ts";
-import { afterPaint } from "./paint.ts";
+import { allInstances, editablePaths, keyedInstances } from "./field-instances.ts";
 import { createValue, type Path, setValue, type Tree, valueAt } from "./paths.ts";
 import { NO_FILES, submission } from "./submission.ts";
 import type { Typing } from "./typing.ts";
-
-export interface FieldInstance {
-  id: string;
-  instanceId: string;
-  valuePath: Path;
-  indexes?: Record<string, number>;
-  expressionContextInfo: object;
-}
-
-const registryOf = (form: Form) =>
-  form.get("formFieldInstanceRegistry") as Record<"getAll" | "getAllKeyed", () => FieldInstance[]>;
-
-/** The visible fields that have a value, once for each row of a list. */
-export const keyedInstances = (form: Form): FieldInstance[] => registryOf(form).getAllKeyed();
 
 /**
  * The paths of the lists in which the user added or removed rows. Gives them all their rows in `submitted`: the viewer
@@ -32,7 +18,7 @@ function completeResizedLists({ form, baseline }: Parts, submitted: Tree): Path[
   const [{ data }, initial] = [form._getState(), baseline.initial()];
   const removedFrom = new Set(baseline.removed.map((row) => row.slice(0, -1).join(".")));
   const resized: Path[] = [];
-  for (const { id, valuePath: path } of registryOf(form).getAll()) {
+  for (const { id, valuePath: path } of allInstances(form)) {
     const rows = fields.get(id)?.isRepeating && valueAt(data, path);
     if (!Array.isArray(rows)) continue;
     const before = valueAt(initial, baseline.original(path));
@@ -49,20 +35,6 @@ function completeResizedLists({ form, baseline }: Parts, submitted: Tree): Path[
   return resized;
 }
 
-/** The viewer builds it from the same parts. */
-export const domIdOf = (form: Form, { id, indexes = {} }: FieldInstance): string =>
-  [`fjs-form-${form._id}-${id}`, ...Object.values(indexes)].join("_");
-
-/** A group with an invalid field is marked too, and a field's first control may be hidden. */
-function focusInvalidField(container: HTMLElement): void {
-  const controls =
-    ".fjs-has-errors:not(:has(.fjs-has-errors)) :is(input, textarea, button, [tabindex])";
-  for (const control of container.querySelectorAll<HTMLElement>(controls)) {
-    control.focus();
-    if (document.activeElement === control) return;
-  }
-}
-
 export interface Parts {
   form: Form;
   baseline: Baseline;
@@ -73,7 +45,7 @@ export interface Parts {
   locked: ReadonlySet<string>;
 }
 
-/** Nothing if the form shows an error at a field. Throws if typed text is not its field's value. */
+/** Nothing if a field is invalid. Throws if typed text is not its field's value. */
 export async function readForm(parts: Parts, stored: string): Promise<Filled | undefined> {
   const { form, baseline, container, uploads, typing, locked } = parts;
   const focused = document.activeElement;
@@ -83,11 +55,7 @@ export async function readForm(parts: Parts, stored: string): Promise<Filled | u
   const faults = typing.faults();
   if (faults.length > 0) throw new Error(faults.map((it) => it.message).join("\n"));
   const { data: entered, errors, files } = form.submit();
-  if (Object.keys(errors).length > 0) {
-    await afterPaint();
-    focusInvalidField(container);
-    return undefined;
-  }
+  if (Object.keys(errors).length > 0) return undefined;
   // The viewer still owns the values, and needs them unchanged for a retry.
   const data = JSON.parse(JSON.stringify(entered));
   const instances = keyedInstances(form);
@@ -101,6 +69,7 @@ export async function readForm(parts: Parts, stored: string): Promise<Filled | u
   const inputs = container.querySelectorAll<HTMLInputElement>(".fjs-form-field-number input");
   const initial = baseline.initial();
   const paths = instances.map((it) => it.valuePath);
+  const editable = editablePaths(form, locked);
   const readOnly = instances.filter((it) => locked.has(it.instanceId));
   // A checkbox has no empty state: leaving it unchecked is an answer.
   const answered = instances.filter(
@@ -119,5 +88,5 @@ export async function readForm(parts: Parts, stored: string): Promise<Filled | u
     answered: answered.map((it) => it.valuePath),
     typed: [...inputs].map((it) => it.value.trim().replace(/^(-?)\./, "$10.")),
   });
-  return { stored, initial: JSON.stringify(initial), variables, fields: paths };
+  return { stored, initial: JSON.stringify(initial), variables, fields: paths, editable };
 }

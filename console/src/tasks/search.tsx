@@ -27,28 +27,27 @@ export function TaskSearch() {
   // The header's search field takes "/" if the user has one.
   useInboxKeys({ f: select, "/": select });
   return (
-    <label class="field task-search">
-      Find tasks
-      <input
-        ref={input}
-        type="search"
-        size={22}
-        placeholder="Words, or amount > 500"
-        autocomplete="off"
-        aria-keyshortcuts="f"
-        onInput={() => {
-          clearTimeout(timer.current);
-          timer.current = window.setTimeout(apply, PAUSE_MS);
-        }}
-        onChange={apply}
-        onKeyDown={(event) => {
-          if (event.key !== "Enter" && event.key !== "ArrowDown") return;
-          event.preventDefault();
-          apply();
-          // The list hands the focus to its first row once it has the results.
-          document.getElementById("task-list")?.focus({ preventScroll: true });
-        }}
-      />
-    </label>
+    <input
+      ref={input}
+      class="task-search"
+      type="search"
+      aria-label="Find tasks"
+      placeholder="Find tasks"
+      title="Words, or a condition such as amount > 500"
+      autocomplete="off"
+      aria-keyshortcuts="f"
+      onInput={() => {
+        clearTimeout(timer.current);
+        timer.current = window.setTimeout(apply, PAUSE_MS);
+      }}
+      onChange={apply}
+      onKeyDown={(event) => {
+        if (event.key !== "Enter" && event.key !== "ArrowDown") return;
+        event.preventDefault();
+        apply();
+        // The list hands the focus to its first row once it has the results.
+        document.getElementById("task-list")?.focus({ preventScroll: true });
+      }}
+    />
   );
 }

@@ -9,9 +9,10 @@ import { useModel } from "../api/ask.ts";
 import { Diagram } from "../diagram/diagram.tsx";
 import { Failed, Loading, Pairs, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
-import { namesOf, readTask, type Task, useTask } from "./ask.ts";
+import { namesOf, type Task } from "./ask.ts";
 import type { Drafts } from "./drafts.ts";
-import { readJobTask } from "./jobs.ts";
+import { DEFAULT_PRIORITY } from "./filter.ts";
+import { useTask } from "./use-task.ts";
 import { Work } from "./work.tsx";
 
 interface Props {
@@ -26,13 +27,15 @@ interface Props {
   onNotice: (notice: string) => void;
 }
 
+const MISSING = new Error("This task does not exist, or you may not see it.");
+
 export function OneTask({ task, isJob, me, drafts, back, onLeave, onNotice }: Props) {
-  const found = useTask(task, isJob ? readJobTask : readTask);
+  const { page, error, isGone, reload } = useTask(task, isJob);
   const heading = useRef<HTMLHeadingElement>(null);
   const focusHeading = () => heading.current?.focus();
   /** Discarding a draft remounts the form. */
   const [attempt, setAttempt] = useState(0);
-  const isLoaded = found.data !== undefined || found.isError;
+  const isLoaded = page !== undefined || error !== null;
   // The user may have gone on to another control while the task loaded.
   useLayoutEffect(() => {
     if (isLoaded && document.activeElement === document.body) focusHeading();
@@ -44,46 +47,47 @@ export function OneTask({ task, isJob, me, drafts, back, onLeave, onNotice }: Pr
     if (target.closest(".form, .json-editor")) focusHeading();
     else go(back);
   };
-  const shown = found.data?.task;
+  const shown = page?.task;
   return (
-    <div class="task-panes">
-      {/* biome-ignore lint/a11y/noStaticElementInteractions: it only receives the keys of its controls. */}
-      <section class="sheet work" onKeyDown={onKeyDown}>
-        {/* The links precede the heading, so that one Tab leads from it to the form. */}
-        <header class="row">
-          <div class="row task-links">
-            <a href={back} aria-keyshortcuts="Escape">
-              ← Back to the list
-            </a>
-            <span class="end" />
-            {shown && <Instance task={shown} />}
-          </div>
-          <h2 id="task-name" ref={heading} tabIndex={-1}>
-            {shown ? namesOf(shown).name : `Task ${task}`}
-          </h2>
-          {shown && <State state={shown.state} />}
-          {shown && <Facts task={shown} />}
-        </header>
-        {found.data ? (
-          <Work
-            key={`${attempt} ${me}`}
-            page={found.data}
-            me={me}
-            drafts={drafts}
-            onLeave={onLeave}
-            onChange={() => found.refetch()}
-            onAction={(notice) => {
-              onNotice(notice);
-              focusHeading();
-            }}
-            onRestart={() => setAttempt(attempt + 1)}
-          />
-        ) : (
-          <div class="padded">{found.error ? <Failed error={found.error} /> : <Loading />}</div>
-        )}
-      </section>
-      {shown && <TaskDiagram task={shown} />}
-    </div>
+    // biome-ignore lint/a11y/noStaticElementInteractions: it only receives the keys of its controls.
+    <section class="sheet work" onKeyDown={onKeyDown}>
+      {/* The links precede the heading, so that one Tab leads from it to the form. */}
+      <header class="row">
+        <div class="row task-links">
+          <a class="task-back" href={back} aria-keyshortcuts="Escape">
+            ← Back to the list
+          </a>
+          {shown && <Instance task={shown} />}
+        </div>
+        <h2 id="task-name" ref={heading} tabIndex={-1}>
+          {shown ? namesOf(shown).name : `Task ${task}`}
+        </h2>
+        {shown && shown.state !== "CREATED" && <State state={shown.state} />}
+        {shown && <Facts task={shown} />}
+      </header>
+      {page ? (
+        <Work
+          key={`${attempt} ${me}`}
+          page={page}
+          isGone={isGone}
+          me={me}
+          drafts={drafts}
+          onLeave={onLeave}
+          onChange={reload}
+          onAction={(notice) => {
+            onNotice(notice);
+            focusHeading();
+          }}
+          onRestart={() => setAttempt(attempt + 1)}
+        >
+          <TaskDiagram task={page.task} />
+        </Work>
+      ) : (
+        <div class="padded">
+          {error ? <Failed error={isGone ? MISSING : error} /> : <Loading />}
+        </div>
+      )}
+    </section>
   );
 }
 
@@ -103,34 +107,33 @@ function Instance({ task }: { task: Task }) {
   );
 }
 
-function TaskDiagram({
-  task: { processDefinitionKey, processDefinitionId, elementId },
-}: {
-  task: Task;
-}) {
-  const model = useModel(processDefinitionKey, processDefinitionId);
-  if (!model.isEnabled) return null;
+/** Folded, and loaded when it is opened. */
+function TaskDiagram({ task }: { task: Task }) {
+  const { processDefinitionKey: key, processDefinitionId: process, elementId } = task;
+  const [isOpen, setIsOpen] = useState(false);
+  const model = useModel(isOpen ? key : undefined, process);
+  if (!useAccess().canProcess("READ_PROCESS_DEFINITION", process)) return null;
   return (
-    <div class="sheet">
-      <h2>{model.data?.elements.get(processDefinitionId)?.name ?? processDefinitionId}</h2>
+    <details class="task-diagram" onToggle={(event) => setIsOpen(event.currentTarget.open)}>
+      <summary>Process diagram</summary>
       <Failed error={model.error} />
       {model.isLoading && <Loading />}
-      {model.data && (
+      {isOpen && model.data && (
         <Diagram
           label="Diagram, with the task highlighted"
           xml={model.data.xml}
-          process={processDefinitionId}
+          process={process}
           selected={elementId}
         />
       )}
-    </div>
+    </details>
   );
 }
 
 function Facts({ task }: { task: Task }) {
   const time = (at: string | null) => at && <Time at={at} />;
   const facts = {
-    Priority: !task.isJob && String(task.priority),
+    Priority: task.priority !== DEFAULT_PRIORITY && String(task.priority),
     Created: time(task.creationDate),
     Due: time(task.dueDate),
     "Follow-up": time(task.followUpDate),

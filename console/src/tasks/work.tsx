@@ -1,35 +1,38 @@
 /** The work on a task: its form or variables, its draft, and the buttons to assign and complete it. */
 
 import { useMutation, useQueryClient } from "@tanstack/preact-query";
+import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
-import { SaveError } from "../conflicts/notice.tsx";
-import { ChangedError, type Resolution, replacements, type Values } from "../conflicts/resolver.ts";
-import { children, isSameJson, object, objectFault, pretty } from "../json.ts";
+import { SaveError, type Wording } from "../conflicts/notice.tsx";
+import {
+  ChangedError,
+  ConflictError,
+  type Resolution,
+  type Values,
+} from "../conflicts/resolver.ts";
+import { object, objectFault } from "../json.ts";
 import { Icon } from "../parts/icon.tsx";
 import { JsonEditor } from "../parts/json-editor.tsx";
-import { Button, Pairs } from "../parts/small.tsx";
-import {
-  claim,
-  complete,
-  namesOf,
-  readVariables,
-  type Task,
-  type TaskPage,
-  unassign,
-} from "./ask.ts";
+import { Button } from "../parts/small.tsx";
+import { claim, complete, namesOf, readVariables, type TaskPage, unassign } from "./ask.ts";
 import { Assignment } from "./assignment.tsx";
-import { changedVariables } from "./changes.ts";
-import { type Completion, completeUnchanged } from "./completion.ts";
+import { completeUnchanged } from "./completion.ts";
 import { DraftNotice, DraftStatus, useDraft } from "./draft.tsx";
 import type { Drafts } from "./drafts.ts";
+import { formEdits, textEdits } from "./edits.ts";
 import { type FormHandle, FormView } from "./form.tsx";
 import { Instructions } from "./instructions.tsx";
 import { readJobVariables } from "./jobs.ts";
+import { useSubmitKey } from "./keyboard.ts";
 import { canComplete } from "./next.ts";
+import { isOpen, obstacle, plainError } from "./status.ts";
+import { ExternalForm, Unrecorded, VariableList } from "./variables.tsx";
 
 interface Props {
   page: TaskPage;
+  /** The task can no longer be read, so `page` is out of date. */
+  isGone: boolean;
   me: string;
   drafts: Drafts;
   /** The user is done with this task. */
@@ -39,25 +42,27 @@ interface Props {
   /** An action succeeded whose button may be gone now. */
   onAction: (notice: string) => void;
   onRestart: () => void;
+  /** Between the form and the buttons. */
+  children: ComponentChildren;
 }
 
-type Edits = Pick<Completion, "displayed" | "prepare">;
+const GONE = "This task is no longer available to you. It may have been reassigned or removed.";
 
 const valuesOf = (variables: TaskPage["variables"]): Values =>
   new Map(variables.map((it) => [it.name, it.value]));
 
-const isOpen = (task: Task): boolean =>
-  task.completionDate === null && !["CANCELED", "CANCELING", "FAILED"].includes(task.state);
-
-export function Work({ page, me, drafts, onLeave, onChange, onAction, onRestart }: Props) {
+export function Work(props: Props) {
+  const { page, isGone, me, drafts, onLeave, onChange, onAction, onRestart, children } = props;
   const { task, form, variables } = page;
   const client = useQueryClient();
   const access = useAccess();
   const key = task.userTaskKey;
   const { name } = namesOf(task);
   const handle = useRef<FormHandle>(undefined);
-  const isOthers = !task.isJob && task.assignee !== null && task.assignee !== me;
-  const isEditable = isOpen(task) && canComplete(task, access);
+  const [wording, setWording] = useState<Wording>();
+  const isActive = isOpen(task) && !isGone;
+  const [wasActive] = useState(isActive);
+  const isEditable = isActive && canComplete(task, access);
   const draft = useDraft(drafts, task, valuesOf(variables));
   const [text, setText] = useState(draft.restored?.text ?? "");
   const wrong = text.trim() === "" ? undefined : objectFault(text);
@@ -75,37 +80,15 @@ export function Work({ page, me, drafts, onLeave, onChange, onAction, onRestart 
     onSuccess: onAction,
     onSettled: changed,
   });
-  const readCurrent = async () =>
+  const read = async () =>
     valuesOf(await (task.isJob ? readJobVariables(task) : readVariables(key)));
-  /** Nothing if the form has an invalid field. */
-  const ofForm = async (resolution: Resolution | undefined): Promise<Edits | undefined> => {
-    const view = handle.current;
-    const filled = await view?.submit();
-    if (!view || !filled) return undefined;
-    const prepare = (current: Values) => {
-      const { stored, changes } = view.refresh(object(current));
-      if (changes.length === 0) return changedVariables(filled, current, resolution);
-      draft.rebase(children(stored));
-      throw new ChangedError(changes);
-    };
-    return { displayed: view.displayed, prepare };
-  };
-  const ofText = (resolution: Resolution | undefined): Edits => {
-    const [shown, mine] = [valuesOf(variables), children(text)];
-    const prepare = (current: Values) => {
-      const changes = [...shown]
-        .map(([name, opened]) => ({ name, opened, current: current.get(name) }))
-        .filter((it) => !mine.has(it.name) && !isSameJson(it.opened, it.current));
-      if (changes.length > 0) throw new ChangedError(changes);
-      return replacements({ opened: draft.opened, mine, current }, resolution);
-    };
-    return { displayed: [...shown.keys()], prepare };
-  };
   const mutationKey = ["complete", key];
   const finish = useMutation({
     mutationKey,
     mutationFn: async (resolution: Resolution | undefined) => {
-      const edits = form ? await ofForm(resolution) : ofText(resolution);
+      const edits = form
+        ? await formEdits(handle.current, draft, resolution)
+        : textEdits(text, valuesOf(variables), draft, resolution);
       if (edits === undefined) return;
       let { assignee } = task;
       const send = async (written: string, expected: string | undefined) => {
@@ -116,15 +99,16 @@ export function Work({ page, me, drafts, onLeave, onChange, onAction, onRestart 
         }
         await complete({ ...task, assignee }, written, expected);
       };
-      await completeUnchanged({ ...edits, read: readCurrent, send });
+      await completeUnchanged({ ...edits, read, send });
       draft.discard();
       await onLeave(`Completed "${name}".`);
     },
     onMutate: (): void => own.reset(),
-    // The page shows the current variables before another attempt compares them.
+    // The page shows the current state and variables before another attempt compares them.
     onError: onChange,
   });
-  const isBlocked = wrong !== undefined || isOthers;
+  const hindrance = isGone ? GONE : obstacle(task, me);
+  const isBlocked = wrong !== undefined || hindrance !== undefined;
   const submit = (resolution?: Resolution) => {
     // The second click of a double click can come before `isPending` is rendered.
     if (isEditable && !isBlocked && client.isMutating({ mutationKey }) === 0) {
@@ -133,65 +117,115 @@ export function Work({ page, me, drafts, onLeave, onChange, onAction, onRestart 
   };
 
   const error = own.error ?? finish.error;
+  // There is nothing to choose while the task cannot be completed.
+  const isMoot =
+    hindrance !== undefined && (error instanceof ConflictError || error instanceof ChangedError);
+  const showsError = error !== null && isActive && !isMoot;
   const errors = useRef<HTMLDivElement>(null);
-  useEffect(() => errors.current?.focus(), [error]);
+  const status = useRef<HTMLParagraphElement>(null);
+  useEffect(() => {
+    if (error) (errors.current ?? status.current)?.focus();
+  }, [error]);
+  // The button or field that had the focus may have gone with the task.
+  useEffect(() => {
+    if (wasActive && !isActive && document.activeElement === document.body) status.current?.focus();
+  }, [isActive]);
   const button = useRef<HTMLButtonElement>(null);
   useSubmitKey(() => {
     button.current?.focus();
     submit();
   });
 
+  // Input stays on the page after the task has ended, until the user discards it.
+  const showsResult = task.completionDate !== null && !draft.exists;
+  const hasFooter = wasActive || isActive || draft.exists || task.state !== "COMPLETED";
+  const sentence = finish.isPending ? undefined : hindrance;
+  const isDraftUrgent = !isActive || draft.failure !== undefined;
+  const draftStatus = (
+    <DraftStatus
+      draft={draft}
+      onDiscard={async () => {
+        draft.discard();
+        await onChange();
+        onRestart();
+        onAction("Discarded the draft.");
+      }}
+    />
+  );
   return (
-    <div class="padded stack">
-      <Instructions task={task} />
-      {isEditable && <DraftNotice draft={draft} />}
-      {task.completionDate !== null && !task.hasVariableSnapshot ? (
-        <Unrecorded variables={variables} />
-      ) : form ? (
-        <FormView
-          key={task.completionDate}
-          schema={form}
-          tenant={access.tenantOf(task)}
-          variables={object(isOpen(task) ? draft.opened : valuesOf(variables))}
-          handle={handle}
-          isReadOnly={!isEditable}
-          restored={isOpen(task) ? draft.restored?.form : undefined}
-          onEdit={draft.saveForm}
-          onSubmit={submit}
-        />
-      ) : (
-        <>
-          {task.externalFormReference && <ExternalForm reference={task.externalFormReference} />}
-          <VariableList variables={variables} />
-          {isEditable && (
-            <div class="field">
-              Variables to set, a JSON object; may be empty
-              <JsonEditor
-                label="Variables to set"
-                value={text}
-                onInput={(typed) => {
-                  setText(typed);
-                  draft.saveText(typed);
-                }}
-              />
-            </div>
-          )}
-          {wrong && <p class="warned">{wrong}</p>}
-        </>
-      )}
-      {error && (
-        <div ref={errors} tabIndex={-1}>
-          <SaveError error={error} action="Complete" onResolve={submit} />
-        </div>
-      )}
-      {isOpen(task) && (
-        <footer class="stack">
+    <>
+      <div class="padded stack task-body">
+        <Instructions task={task} />
+        {isEditable && <DraftNotice draft={draft} wording={wording} />}
+        {showsResult && !task.hasVariableSnapshot ? (
+          <Unrecorded variables={variables} />
+        ) : form ? (
+          <FormView
+            key={showsResult}
+            schema={form}
+            tenant={access.tenantOf(task)}
+            variables={object(showsResult ? valuesOf(variables) : draft.opened)}
+            handle={handle}
+            isReadOnly={!isEditable}
+            restored={showsResult ? undefined : draft.restored?.form}
+            onEdit={draft.saveForm}
+            onReady={setWording}
+            onSubmit={submit}
+          />
+        ) : (
+          <>
+            {task.externalFormReference && <ExternalForm reference={task.externalFormReference} />}
+            <VariableList variables={variables} />
+            {(isEditable || draft.exists) && (
+              <div class="field">
+                {isEditable ? "Variables to set, a JSON object; may be empty" : "Your input"}
+                <JsonEditor
+                  label="Variables to set"
+                  value={text}
+                  onInput={(typed) => {
+                    setText(typed);
+                    draft.saveText(typed);
+                  }}
+                />
+              </div>
+            )}
+            {isEditable && wrong && <p class="warned">{wrong}</p>}
+          </>
+        )}
+        {showsError && (
+          <div ref={errors} tabIndex={-1}>
+            <SaveError
+              error={plainError(error)}
+              wording={wording}
+              action="Complete"
+              onResolve={submit}
+            />
+          </div>
+        )}
+        {!isDraftUrgent && draftStatus}
+        {children}
+      </div>
+      {hasFooter && (
+        <footer class="stack task-footer">
+          <p
+            ref={status}
+            role="status"
+            tabIndex={-1}
+            class={sentence ? "told warned" : "no-notice"}
+          >
+            {sentence}
+            {sentence &&
+              draft.exists &&
+              (isActive
+                ? " Your input is kept."
+                : " Your input is still shown, so you can copy it.")}
+          </p>
           <div class="row task-actions">
             {isEditable && (
               <Button
                 class="main"
                 ref={button}
-                disabled={isBlocked}
+                disabled={isBlocked && !finish.isPending}
                 aria-disabled={finish.isPending}
                 aria-keyshortcuts="Control+Enter Meta+Enter"
                 title="Ctrl+Enter"
@@ -200,85 +234,30 @@ export function Work({ page, me, drafts, onLeave, onChange, onAction, onRestart 
                 <Icon name="done" /> Complete and next
               </Button>
             )}
-            <Assignment
-              task={task}
-              me={me}
-              onToggle={() => own.isPending || own.mutate()}
-              onFailed={changed}
-              onAssigned={async (assignee) => {
-                const notice = `Assigned "${name}" to ${assignee}.`;
-                if (!access.canTask("READ", { ...task, assignee })) return onLeave(notice);
-                await changed();
-                return onAction(notice);
-              }}
-            />
+            {isActive && (
+              <Assignment
+                task={task}
+                me={me}
+                onToggle={() => own.isPending || own.mutate()}
+                onFailed={changed}
+                onAssigned={async (assignee) => {
+                  const notice = `Assigned "${name}" to ${assignee}.`;
+                  if (!access.canTask("READ", { ...task, assignee })) return onLeave(notice);
+                  await changed();
+                  return onAction(notice);
+                }}
+              />
+            )}
+            {isDraftUrgent && draftStatus}
+            {/* At the far end, so that a click that was meant for Complete does not hit it. */}
+            {!isActive && (
+              <Button class="end" onClick={() => onLeave("")}>
+                Next task
+              </Button>
+            )}
           </div>
-          <DraftStatus
-            draft={draft}
-            onDiscard={async () => {
-              draft.discard();
-              await onChange();
-              onRestart();
-              onAction("Discarded the draft.");
-            }}
-          />
         </footer>
       )}
-    </div>
-  );
-}
-
-/** Ctrl+Enter or Cmd+Enter inside the task. It is captured, because the editors have uses of their own for it. */
-function useSubmitKey(submit: () => void): void {
-  const latest = useRef(submit);
-  latest.current = submit;
-  useEffect(() => {
-    const pressed = (event: KeyboardEvent) => {
-      const { key, ctrlKey, metaKey, target } = event;
-      if (key !== "Enter" || !(ctrlKey || metaKey) || !(target instanceof Element)) return;
-      if (!target.closest(".work") || target.closest("dialog, a")) return;
-      event.preventDefault();
-      event.stopPropagation();
-      // A key that is held down must not complete the next task too.
-      if (!event.repeat) latest.current();
-    };
-    addEventListener("keydown", pressed, true);
-    return () => removeEventListener("keydown", pressed, true);
-  }, []);
-}
-
-function Unrecorded({ variables }: Pick<TaskPage, "variables">) {
-  return (
-    <>
-      <p class="told warned">The values that this task ended with were not recorded.</p>
-      {variables.length > 0 && (
-        <details>
-          <summary>Current variables, which may have changed since</summary>
-          <VariableList variables={variables} />
-        </details>
-      )}
     </>
-  );
-}
-
-function VariableList({ variables }: Pick<TaskPage, "variables">) {
-  return (
-    <Pairs of={variables.map((it) => [it.name, <pre key={it.name}>{pretty(it.value)}</pre>])} />
-  );
-}
-
-/** Only addresses of the web become links. */
-function ExternalForm({ reference }: { reference: string }) {
-  return (
-    <p>
-      External form:{" "}
-      {/^https?:\/\//i.test(reference) ? (
-        <a href={reference} target="_blank" rel="noreferrer">
-          {reference}
-        </a>
-      ) : (
-        <code>{reference}</code>
-      )}
-    </p>
   );
 }
