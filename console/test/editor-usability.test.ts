@@ -104,6 +104,7 @@ it("reports the required inputs that a connector lacks", async () => {
   const steps = [
     rest("templated", { method: "GET" }, template),
     rest("bearer", { url, "authentication.type": "bearer" }),
+    rest("credential", { authenticationConfiguration: "=camunda.vars.env.SHOP" }),
     rest("context", { url, authentication: "=credentials" }),
   ];
   const me = await as("admin", "/editor");
@@ -112,5 +113,5 @@ it("reports the required inputs that a connector lacks", async () => {
   await me.press("Deploy…");
   const dialog = me.page.getByRole("dialog");
   await dialog.getByText(/^templated: .* lacks its required input "URL"/).waitFor();
-  await dialog.getByText(/^bearer: .* lacks its required input "authentication.token"/).waitFor();
+  await dialog.getByText(/^bearer: .* for its required input "authentication.token"/).waitFor();
 });

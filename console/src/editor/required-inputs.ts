@@ -37,11 +37,17 @@ function settingOf(element: Element, { binding }: Property): string | undefined 
   return undefined;
 }
 
-/** Whether the input is a member of a mapped context, such as `authentication`. Its content is unknown. */
-const isInContext = (element: Element, { binding }: Property): boolean =>
-  extensions(element, "input").some((it) =>
-    binding.name?.startsWith(`${it.getAttribute("target")}.`),
-  );
+/** A reusable credential has these inputs. */
+const CREDENTIAL = /^(url$|authentication\.)/;
+
+/** Whether a mapped context, such as `authentication`, may hold the input. Its content is unknown. */
+const isInContext = (element: Element, { binding: { name = "" } }: Property): boolean =>
+  extensions(element, "input").some((it) => {
+    const target = it.getAttribute("target");
+    return target === "authenticationConfiguration"
+      ? CREDENTIAL.test(name)
+      : name.startsWith(`${target}.`);
+  });
 
 function applies(element: Element, template: Template, { condition }: Property): boolean {
   return (condition?.allMatch ?? []).every(({ property: id, oneOf }) => {
@@ -68,8 +74,10 @@ function missing(element: Element): string[] {
     if (!/^\s*=?\s*$/.test(setting ?? "") || !applies(element, template, property)) return [];
     // Without the template, a default may be the connector's own.
     if (isInContext(element, property) || (!applied && setting === undefined && value)) return [];
-    const input = applied ? label : binding.name;
-    return `The connector "${template.name}" lacks its required input "${input}".`;
+    const connector = `The connector "${template.name}"`;
+    return applied || setting !== undefined
+      ? `${connector} lacks its required input "${applied ? label : binding.name}".`
+      : `${connector} has no mapping for its required input "${binding.name}". Map it, unless a process variable provides it.`;
   });
 }
 
