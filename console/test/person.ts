@@ -185,13 +185,15 @@ export async function holdState({ page }: Person): Promise<void> {
   const isClicked = await page.evaluateHandle(() => ({
     done: new Promise((resolve) => addEventListener("click", resolve, { capture: true })),
   }));
+  const held = Promise.withResolvers<void>();
   await page.route(/\/user-tasks\/\d+$/, async (route) => {
+    held.resolve();
     // The page may have closed, or aborted the request.
     await isClicked.evaluate((it) => it.done.then(() => 0)).catch(() => undefined);
     await route.continue().catch(() => undefined);
   });
   // No earlier poll is in flight once the next has started.
-  await page.waitForRequest(/\/user-tasks\/\d+$/);
+  await held.promise;
 }
 
 export const browse = (): Promise<Browser> =>
