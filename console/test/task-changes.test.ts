@@ -54,9 +54,26 @@ it("computes with the current values that the user chose, and stops for a field 
   await setVariables(one, { count: 7 });
   await me.press("Complete and next");
   await me.press("Complete with the current values");
-  await me.sees("The current values add fields to the form.");
+  await me.sees("The current values change other fields.");
   await complete(me);
   expect(await variablesOf(one.instance)).toEqual({ count: "7", total: "70", bulk: "false" });
+});
+
+it("stops if the chosen current values clear another answer", async () => {
+  await deploy("cleared", [
+    field("textfield", "country"),
+    field("radio", "city", { valuesExpression: '=if country = "DE" then ["Bonn"] else ["Lyon"]' }),
+  ]);
+  const one = await start("cleared", "a", { country: "DE" });
+  const me = await as("ada", one.path);
+  await input(me, "Bonn").check();
+  await setVariables(one, { country: "FR" });
+  await me.press("Complete and next");
+  await me.press("Complete with the current values");
+  await me.sees("The current values change other fields.");
+  await input(me, "Lyon").check();
+  await complete(me);
+  expect(await variablesOf(one.instance)).toEqual({ country: '"FR"', city: '"Lyon"' });
 });
 
 const LINES = {

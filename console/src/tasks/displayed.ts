@@ -82,14 +82,30 @@ export class Displayed {
 
   /**
    * Replaces the user's values with the current ones, at the user's request, so that the form computes and validates with
-   * them. Returns whether that has revealed further fields.
+   * them. Returns whether that has revealed further fields, or cleared or hidden another edit.
    */
   async adopt(changes: readonly Change[]): Promise<boolean> {
     const { form } = this.parts;
+    const values = changes.map((it) => [it.name.split("."), it.current] as const);
     const visible = new Set(keyedInstances(form).map((it) => it.id));
-    this.show(changes.map((it) => [it.name.split("."), it.current]));
+    const replaced = values.map(([path]) => path);
+    const edits = this.editsOutside(replaced);
+    this.show(values);
     await settled(form);
-    return keyedInstances(form).some((it) => !visible.has(it.id));
+    const kept = new Set(this.editsOutside(replaced));
+    const isLost = edits.some((it) => !kept.has(it));
+    return isLost || keyedInstances(form).some((it) => !visible.has(it.id));
+  }
+
+  /** The path and value of each edited field that is visible, as JSON texts. */
+  private editsOutside(paths: readonly Path[]): string[] {
+    const { form, baseline, locked } = this.parts;
+    const [{ data }, initial] = [form._getState(), baseline.initial()];
+    const entry = (of: unknown, path: Path) => JSON.stringify([path, valueAt(of, path)]);
+    const edited = editablePaths(form, locked).filter(
+      (it) => !paths.some((path) => startsWith(it, path)) && entry(data, it) !== entry(initial, it),
+    );
+    return edited.map((it) => entry(data, it));
   }
 
   private show(values: readonly (readonly [Path, json: string | undefined])[]): void {

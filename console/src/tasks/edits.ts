@@ -21,7 +21,7 @@ export async function formEdits(
     const adopted = displayed.adopt(resolution.conflicts);
     rebase();
     if (await adopted)
-      throw new Error("The current values add fields to the form. Check them, and try again.");
+      throw new Error("The current values change other fields. Check the form, and try again.");
   }
   const filled = await view.submit();
   if (!filled) return undefined;
