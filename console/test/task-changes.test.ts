@@ -1,6 +1,6 @@
 /** What colleagues do to an open task: the user's answers stay, and the user is told in plain words. */
 import { expect, it } from "vitest";
-import { field } from "./forms.ts";
+import { field, form } from "./forms.ts";
 import { complete, focuses, has, inbox, input, NOTE } from "./inbox.ts";
 import { holdState, type Person } from "./person.ts";
 
@@ -74,6 +74,18 @@ it("stops if the chosen current values clear another answer", async () => {
   await input(me, "Lyon").check();
   await complete(me);
   expect(await variablesOf(one.instance)).toEqual({ country: '"FR"', city: '"Lyon"' });
+});
+
+it("keeps the typed text when the task gets another form", async () => {
+  await deploy("migrated", NOTE);
+  const one = await start("migrated", "a");
+  const me = await as("ada", one.path);
+  await me.type("note", "mine");
+  const schema = form("migrated", [...NOTE, field("textfield", "added")]);
+  await me.page.route("**/form", (route) => route.fulfill({ json: { schema } }));
+  await me.press("Claim");
+  await has(me, "added", "");
+  expect(await input(me, "note").inputValue()).toBe("mine");
 });
 
 const LINES = {

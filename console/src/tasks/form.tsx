@@ -64,7 +64,9 @@ export function FormView({
   const place = useRef<HTMLDivElement>(null);
   const [state, setState] = useState<"loading" | "ready" | Error>("loading");
   // What is typed must survive an update of the page: the form is made once for a schema.
-  const [opened] = useState(variables);
+  const stored = useRef(variables);
+  // A migration can change the schema, which creates the form again.
+  const edits = useRef(restored);
   const viewed = useRef<Form>(undefined);
   const [unshown, setUnshown] = useState<readonly [string, string][]>([]);
   const [invalid, setInvalid] = useState<readonly InvalidField[]>([]);
@@ -101,13 +103,17 @@ export function FormView({
         locked,
         container: options.container,
         signal: mounted.signal,
-        restored,
-        onEdit: (edits) => latest.current.isReadOnly || latest.current.onEdit?.(edits),
+        restored: edits.current,
+        onEdit: (now) => {
+          if (latest.current.isReadOnly) return;
+          edits.current = now;
+          latest.current.onEdit?.(now);
+        },
       });
       const { container } = options;
       const typing = new viewer.Typing(container, mounted.signal);
       const parts = { form, baseline, container, uploads, typing, locked };
-      const displayed = new viewer.Displayed(parts, schema, opened);
+      const displayed = new viewer.Displayed(parts, schema, stored.current);
       const wording = new viewer.FormWording(form, bindingsOf(JSON.parse(schema)));
       form.on("changed", () => {
         // Fields clear their values in effects, and the date picker in a later one.
@@ -120,7 +126,7 @@ export function FormView({
             setUnshown((before) => (String(before) === String(now) ? before : now));
           });
       });
-      await form.importSchema(JSON.parse(schema), JSON.parse(opened));
+      await form.importSchema(JSON.parse(schema), JSON.parse(stored.current));
       if (latest.current.isReadOnly) form.setProperty("readOnly", true);
       const submit = async () => {
         setInvalid([]);
@@ -142,6 +148,7 @@ export function FormView({
     show().catch((error: Error) => setState(error));
     return () => {
       mounted.abort();
+      stored.current = handle.current?.displayed.stored ?? stored.current;
       handle.current = undefined;
       form?.destroy();
     };
@@ -165,7 +172,7 @@ export function FormView({
       {state instanceof Error && <p class="failed">The form cannot be shown: {state.message}</p>}
       {zone !== LOCAL && TIME_FIELD.test(schema) && <p class="quiet">Times are in {zone}.</p>}
       {!isReadOnly && <ErrorSummary fields={invalid} />}
-      <RoundedNumbers stored={handle.current?.displayed.stored ?? opened} />
+      <RoundedNumbers stored={handle.current?.displayed.stored ?? stored.current} />
       <UnshownValues values={unshown} isReadOnly={isReadOnly} />
       <BlockedContent />
       {/* An edit during an upload would not be submitted. */}
