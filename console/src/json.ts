@@ -80,6 +80,15 @@ export function children(json: string): Map<string, string> {
   return found;
 }
 
+/** The same JSON text for equal values, whatever the order of their members. */
+export function canonical(json: string): string {
+  const members = [...children(json)].map(([name, it]) => [name, canonical(it)] as const);
+  if (json.startsWith("[")) return `[${members.map(([, it]) => it)}]`;
+  return json.startsWith("{")
+    ? object(members.sort(([one], [other]) => (one < other ? -1 : 1)))
+    : json;
+}
+
 const NUMBER = /^-?(\d+)(?:\.(\d+))?(?:e[+-]?\d+)?$/i;
 
 const significantDigits = (number: string): string | undefined =>

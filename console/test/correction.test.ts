@@ -5,7 +5,7 @@ import { loadedServer } from "./loaded-server.ts";
 import { constant, decision, line, script, task, userTask } from "./models.ts";
 import type { Person } from "./person.ts";
 
-const loaded = loadedServer(["--variable-history", "invoice,rated"]);
+const loaded = loadedServer(["--variable-history", "invoice,rated,paused,billed"]);
 const WIDE = { viewport: { width: 1280, height: 900 } };
 const POLL = { timeout: 20_000 };
 const BOUND = (id: string) => `<zeebe:formDefinition formId="${id}" bindingType="deployment"/>`;
@@ -54,8 +54,10 @@ it("leads from a replayed step through the editor to correct totals", async () =
   for (const net of nets) keys.push(await start("invoice", { net }));
   const ended = await start("invoice", { net: 100 });
   await client().request("POST", `/v2/process-instances/${ended}/cancellation`, {});
-  for (const job of (await client().activate("inv-book")).slice(0, 30))
-    await client().complete(job);
+  for (const job of await client().search("jobs", {
+    processInstanceKey: { $in: keys.slice(0, 30) },
+  }))
+    await client().request("POST", `/v2/jobs/${job.jobKey}/completion`, {});
 
   const me = await loaded.as("admin", `/instances/${keys[0]}`, WIDE);
   await me.press("Replay");
@@ -68,33 +70,34 @@ it("leads from a replayed step through the editor to correct totals", async () =
   await me.page.reload();
   await deploy(me);
   await me.press('Correct the instances that passed "Add tax"…');
-  await me.sees("39 instances can run again");
-  await me.sees("Book in 30 instances: the worker of inv-book gets a new job");
-  await me.sees("Approve in 30 instances: the open task ends");
+  await me.sees("39 instances can be corrected");
+  await me.sees("total: 190 → 119");
+  await me.sees('"Book" ran with the old total (30 instances)');
   await me.sees("1 instance has ended");
+  expect(await me.page.getByText("gets a new job").count()).toBe(0);
+  await me.page.getByLabel(/^Repeat them/).check();
+  await me.sees('"Book": the worker of inv-book gets a new job (30 instances)');
+  await me.sees('"Approve": the open task ends, with its assignee and drafts (30 instances)');
   expect(await me.barriers()).toEqual([]);
 
   await me.press("Try with one");
-  await me.sees("38 instances can run again");
+  await me.sees("38 instances can be corrected");
   // This one moves on behind the preview's back.
-  const [late] = await client().search("user-tasks", {
-    processInstanceKey: keys[5],
-    state: "CREATED",
-  });
-  await client().request("POST", `/v2/process-instances/${keys[5]}/modification`, {
-    terminateInstructions: [{ elementInstanceKey: late?.elementInstanceKey }],
-    activateInstructions: [{ elementId: "approve" }],
-  });
-  await me.press("Migrate and run 38 again");
-  await me.sees('38 instances started again at "Add tax".');
-  await me.sees("1 instance: migrated, but not run again");
+  const [late] = await client().search("jobs", { processInstanceKey: keys[35] });
+  await client().request("POST", `/v2/jobs/${late?.jobKey}/completion`, {});
+  await me.press("Correct 38 and repeat steps");
+  await me.sees("38 instances corrected.");
+  await me.sees("1 instance: not changed, because it has moved on");
   await me.press("Close");
   await me.press('Correct the instances that passed "Add tax"…');
-  await me.press("Run 1 again");
-  await me.sees('started again at "Add tax".');
+  await me.sees("38 instances are not affected");
+  await me.page.getByLabel(/^Repeat them/).check();
+  await me.press("Correct 1 and repeat steps");
+  await me.sees(`${keys[35]} corrected.`);
 
   expect(await valuesOf("total", keys)).toEqual(nets.map((it) => String((it * 119) / 100)));
-  const jobs = await client().search("jobs", { type: "inv-book", state: "CREATED" });
+  const open = { type: "inv-book", state: { $in: ["CREATED", "MIGRATED"] } };
+  const jobs = await client().search("jobs", open);
   expect(jobs.map((it) => it.processInstanceKey).sort()).toEqual(keys.toSorted());
   // The bound form went along.
   for (const job of await client().activate("inv-book")) await client().complete(job);
@@ -115,7 +118,7 @@ it("corrects a decision without a migration, and offers nothing to a reader", as
     await me.page.locator('.diagram [data-element-id="rate"]').click();
     await me.settled();
     if (user === "olga") {
-      expect(await me.page.getByText(/Edit this element|Run again/).count()).toBe(0);
+      expect(await me.page.getByText(/Edit this element|Correct instances/).count()).toBe(0);
       continue;
     }
     await me.press("Edit its decision");
@@ -123,10 +126,31 @@ it("corrects a decision without a migration, and offers nothing to a reader", as
     await deploy(me);
     await me.press(/^Correct the instances/);
     await me.page.getByLabel(`Correct ${keys[1]}`).uncheck();
-    await me.press("Run 1 again");
-    await me.sees('started again at "Rate".');
+    await me.press("Correct 1");
+    await me.sees(`${keys[0]} corrected.`);
   }
   expect(await valuesOf("result", keys)).toEqual(["7", "70"]);
+});
+
+it("offers no correction after a deployment to another tenant", async () => {
+  const { server } = loaded;
+  await server.api("POST", "/v2/tenants", { tenantId: "red", name: "Red" });
+  await server.api("PUT", "/v2/tenants/red/users/admin");
+  const steps = [script("total", "Total", "net * 12"), userTask("pay", "Pay")];
+  await server.deploy({ "a.bpmn": line("billed", "Billed", steps) });
+  const me = await loaded.as(
+    "admin",
+    `/instances/${await start("billed", { net: 1 })}?replay=last`,
+    WIDE,
+  );
+  await me.page.locator('.diagram [data-element-id="total"]').click();
+  await me.press("Edit this element");
+  await replace(me, "net * 12", "net * 2");
+  await me.press("Deploy…");
+  await me.page.locator("dialog").getByLabel("Tenant").selectOption("red");
+  await me.press("Deploy");
+  await me.sees("billed version 1");
+  expect(await me.page.getByRole("button", { name: /^Correct/ }).count()).toBe(0);
 });
 
 it("says what a migration does not change, before and after, and can run that again", async () => {
@@ -146,9 +170,11 @@ it("says what a migration does not change, before and after, and can run that ag
   await me.sees("Migrated:");
   await me.sees("candidate groups differs: clekrs → clerks; active ones keep the old one");
   await me.sees("It was completed 1 time; those results stay.");
-  await me.press('Run again from "Check"…');
-  await me.press("Run 1 again");
-  await me.sees('started again at "Check".');
+  await me.press('Correct "Check"…');
+  await me.sees("queue has no complete variable history");
+  await me.page.getByLabel(/^Repeat them/).check();
+  await me.press("Correct 1 and repeat steps");
+  await me.sees(`${key} corrected.`);
   const tasks = await client().search("user-tasks", { processInstanceKey: key, state: "CREATED" });
   expect(tasks.map((it) => it.candidateGroups)).toEqual([["clerks"]]);
 });
@@ -211,17 +237,17 @@ it("corrects a suspended instance, and skips no task", async () => {
   await loaded.server.deploy({ "a.bpmn": line("paused", "Paused", [sign, sum("2")]) });
   const me = await loaded.as("admin", `/instances/${key}?replay=last`, WIDE);
   await me.page.locator('.diagram [data-element-id="sum"]').click();
-  await me.press("Run again from here…");
-  await me.sees('waits at "Sign", which the new version would skip');
+  await me.press("Correct instances…");
+  await me.sees('waits at "Sign", which the latest version has before "Sum"');
   await me.press("Close");
   await loaded.server.deploy({ "a.bpmn": line("paused", "Paused", [sum("3"), sign]) });
-  await me.press("Run again from here…");
+  await me.press("Correct instances…");
   await me.sees("it stays suspended");
-  await me.press("Migrate and run 1 again");
+  await me.press("Correct 1");
   // The page behind the dialog follows its instance to the new version.
   await me.page.locator("main").getByText("Paused v3").waitFor();
   await me.settled();
-  await me.sees('started again at "Sum".');
+  await me.sees(`${key} corrected.`);
   await client().request("POST", `/v2/process-instances/${key}/resumption`, {});
   await expect.poll(() => valuesOf("sum", [key]), POLL).toEqual(["3"]);
   expect(await client().count("user-tasks", { processInstanceKey: key, state: "CREATED" })).toBe(1);

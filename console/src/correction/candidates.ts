@@ -1,215 +1,107 @@
-/** Finds the instances that have passed an element, and plans each one's correction. */
-import { callForText, post } from "../api/client.ts";
-import { isPartial, searchAll } from "../api/paging.ts";
-import type {
-  Definition,
-  ElementInstance,
-  Found,
-  ProcessInstance,
-  WaitState,
-} from "../api/types.ts";
-import { nameOf } from "../model/elements.ts";
-import { type Model, readModel } from "../model/model.ts";
-import type { Mapped } from "../operations/actions.ts";
-import { automaticPairs, mappingRows } from "../operations/mapping.ts";
-import { nodesOf } from "../operations/migration-nodes.ts";
-import { JOINS_CHECKED_MAX } from "../operations/standing.ts";
-import { byKey, planRerun, type Rerun } from "./plan.ts";
-import { reachOf } from "./reach.ts";
-import type { Subject } from "./subject.ts";
+/** Finds the active instances that hold results of an element, and examines each. */
+import { Refusal, Unreachable } from "../api/client.ts";
+import { findAll, findFirst, isPartial, searchAll } from "../api/paging.ts";
+import type { Page, ProcessInstance } from "../api/types.ts";
+import { type Correction, examine, type Unit, withoutKeys } from "./examine.ts";
+import type { Fix } from "./fix.ts";
+import { forEach } from "./pool.ts";
 
-/** Instances in one correction. It sends their commands from the browser. */
+/** The active instances, and also the ended called ones, that one correction examines. */
 export const INSTANCES_MAX = 10_000;
-/** Instances whose history one search reads. */
+/** Keys in one search. */
 const CHUNK = 1_000;
-
-export interface Correction {
-  instance: ProcessInstance;
-  /** Its model, to which the ids of `rerun` belong. */
-  model: Model;
-  rerun: Rerun;
-  /** Absent if it has the target version already. */
-  mapping: Mapped[] | undefined;
-  /** The elements that can get a token while the canceled ones stay active. */
-  watched: string[];
-}
 
 export interface Candidates {
   corrections: Correction[];
-  refused: Map<string, ProcessInstance[]>;
+  /** How many instances the fix does not affect. */
+  unaffected: number;
+  /** How many have passed the element and ended, with all their callers. */
+  ended: Page;
+  /** Ended instances whose caller the user may not read. */
+  hidden: ProcessInstance[];
   /** More instances have passed the element than one correction takes. */
   hasMore: boolean;
-  /** How many have passed it and ended. */
-  ended: Found<unknown>["page"];
 }
 
-export interface Target {
-  definition: Definition;
-  model: Model;
-  /** The id of the element to activate. */
-  start: string;
+interface Options {
+  /** Limits it to these instances. */
+  keys?: readonly string[] | undefined;
+  signal: AbortSignal;
+  onProgress?: (done: number, total: number) => void;
 }
 
-const chunks = <T>(all: readonly T[], size: number): T[][] =>
-  Array.from({ length: Math.ceil(all.length / size) }, (_, at) =>
-    all.slice(at * size, (at + 1) * size),
-  );
-
-/** The rows of some instances, by instance. */
-async function rowsOf<T extends { processInstanceKey: string }>(
-  list: string,
-  instances: readonly ProcessInstance[],
-  size: number,
-  more: object,
-): Promise<Map<string, T[]>> {
-  const rows: T[][] = [];
-  for (const chunk of chunks(instances, size)) {
-    const filter = {
-      processInstanceKey: { $in: chunk.map((it) => it.processInstanceKey) },
-      ...more,
-    };
-    rows.push((await searchAll<T>(`/v2/${list}/search`, { filter })).items);
-  }
-  return Map.groupBy(rows.flat(), (it) => it.processInstanceKey);
-}
-
-/** `keys` limits it to these instances. */
-export async function findCandidates(
-  subject: Subject,
-  target: Target,
-  keys: readonly string[] | undefined,
-): Promise<Candidates> {
-  const path = "/v2/process-instances/search";
+export async function findCandidates(fix: Fix, options: Options): Promise<Candidates> {
+  const { keys, signal, onProgress } = options;
+  const { processDefinitionId, tenantId } = fix.definition;
   const filter = {
-    processDefinitionId: subject.process,
-    tenantId: subject.tenant,
-    elementId: subject.element,
+    processDefinitionId,
+    tenantId,
     processInstanceKey: keys && { $in: keys },
+    elementId: { $in: fix.sourceIds },
   };
-  const older = { processDefinitionVersion: { $lt: target.definition.version } };
-  const isFixed = subject.version < target.definition.version;
-  const [open, ended] = await Promise.all([
+  const search = (more: object, sort: object) =>
     searchAll<ProcessInstance>(
-      path,
-      // Corrected instances are in the latest version, so those of older ones come first.
-      {
-        filter: { ...filter, endDate: { $exists: false } },
-        sort: [{ field: "processDefinitionVersion" }],
-      },
-      { max: INSTANCES_MAX },
-    ),
-    post<Found<unknown>>(path, {
-      filter: { ...filter, ...(isFixed && older), endDate: { $exists: true } },
-      page: { limit: 1 },
-    }),
-  ]);
-  const passes = await rowsOf<ElementInstance>("element-instances", open.items, CHUNK, {
-    elementId: subject.element,
+      "/v2/process-instances/search",
+      { filter: { ...filter, ...more }, sort: [sort] },
+      { max: INSTANCES_MAX, signal },
+    );
+  const hasEnded = (isCalled: boolean) => ({
+    endDate: { $exists: true },
+    parentProcessInstanceKey: { $exists: isCalled },
   });
-  const isAffected = ({ processInstanceKey }: ProcessInstance) => {
-    const last = passes.get(processInstanceKey)?.toSorted(byKey).at(-1);
-    const isCurrent = last?.processDefinitionKey === target.definition.processDefinitionKey;
-    // An active element takes the version of a migration, so only the user's selection tells that it is affected.
-    const isRight = isFixed && isCurrent && !(keys && last.state === "ACTIVE");
-    return last && !isRight;
-  };
-  const found: Candidates = {
-    corrections: [],
-    refused: new Map(),
-    hasMore: isPartial(open),
-    ended: ended.page,
-  };
-  const affected = open.items.filter(isAffected);
-  for (const [key, instances] of Map.groupBy(affected, (it) => it.processDefinitionKey)) {
-    const plan = await plannerOf(key, instances, target);
-    for (const instance of instances) {
-      const planned = plan(instance);
-      if (typeof planned !== "string") found.corrections.push(planned);
-      else if (found.refused.has(planned)) found.refused.get(planned)?.push(instance);
-      else found.refused.set(planned, [instance]);
-    }
-  }
-  return found;
-}
-
-/** The source element that corresponds to the start, or to the first one behind a new start. */
-function sourceOf(
-  { model, start }: Target,
-  pairs: ReadonlyMap<string, string>,
-): string | undefined {
-  const sources = new Map([...pairs].map(([source, target]) => [target, source]));
-  const chain = new Set([start]);
-  for (const id of chain) {
-    if (sources.has(id)) return sources.get(id);
-    const [only, other] = [...model.flows.values()].filter((it) => it.from === id);
-    if (only && !other) chain.add(only.to);
-  }
-  return undefined;
-}
-
-/** For instances of one definition. */
-async function plannerOf(
-  key: string,
-  instances: readonly ProcessInstance[],
-  target: Target,
-): Promise<(instance: ProcessInstance) => Correction | string> {
-  const process = target.definition.processDefinitionId;
-  const isMigrated = key !== target.definition.processDefinitionKey;
-  const model = isMigrated
-    ? readModel(await callForText("GET", `/v2/process-definitions/${key}/xml`))
-    : target.model;
-  const [from, to] = [nodesOf(model, process), nodesOf(target.model, process)];
-  const pairs = automaticPairs(from, to);
-  const start = sourceOf(target, pairs);
-  if (!start) return () => `has a version without "${nameOf(target.model, target.start)}"`;
-  const reach = reachOf(model, start);
-  const elementId = {
-    $in: [...reach.elements, ...reach.scopes, ...reach.merges.map((it) => it.from)],
-  };
-  const ahead = reachOf(target.model, target.start).elements;
-  const forksLater = [...reach.elements].some((it) => model.elements.get(it)?.isNonInterrupting);
-  const gateways = { elementType: { $in: ["PARALLEL_GATEWAY", "INCLUSIVE_GATEWAY"] } };
-  const withJoins = reach.joins.length > 0 ? instances : [];
-  const [visits, active, waiting] = await Promise.all([
-    rowsOf<ElementInstance>("element-instances", instances, CHUNK, { elementId }),
-    rowsOf<ElementInstance>("element-instances", isMigrated ? instances : [], CHUNK, {
-      state: "ACTIVE",
-    }),
-    rowsOf<WaitState>("element-instances/wait-states", withJoins, JOINS_CHECKED_MAX, gateways),
+  const [active, called, roots] = await Promise.all([
+    // Corrected instances are in the latest version, so those of older ones come first.
+    search({ endDate: { $exists: false } }, { field: "processDefinitionVersion" }),
+    search(hasEnded(true), { field: "endDate", order: "DESC" }),
+    findFirst("process-instances", { filter: { ...filter, ...hasEnded(false) } }, 1, signal),
   ]);
-  const mapping = [...pairs].map(([sourceElementId, targetElementId]) => ({
-    sourceElementId,
-    targetElementId,
-  }));
-  /** The element that blocks the migration, by the active elements. */
-  const blockers = new Map<string, string | undefined>();
-  const blockerOf = (ids: string[]) => {
-    const standing = String(ids.sort());
-    if (!blockers.has(standing)) {
-      const rows = mappingRows(from, to, new Map(ids.map((id) => [id, 1])), pairs);
-      blockers.set(standing, rows.find((it) => it.errors.length > 0)?.source.name);
-    }
-    return blockers.get(standing);
+  const { units, ended, hidden } = await unitsOf([...active.items, ...called.items]);
+  const examined = new Map<Unit, Correction | undefined>();
+  await forEach(units, signal, async (unit) => {
+    examined.set(unit, await examine(unit, fix).catch((error) => unexamined(unit, error)));
+    onProgress?.(examined.size, units.length);
+  });
+  signal.throwIfAborted();
+  const corrections = units.flatMap((it) => examined.get(it) ?? []);
+  return {
+    corrections,
+    unaffected: units.length - corrections.length,
+    ended: { ...roots.page, totalItems: roots.page.totalItems + ended },
+    hidden,
+    hasMore: isPartial(active) || isPartial(called),
   };
-  return (instance) => {
-    const of = <T>(rows: Map<string, T[]>) => rows.get(instance.processInstanceKey) ?? [];
-    const blocker = isMigrated && blockerOf(of(active).map((it) => it.elementId));
-    if (blocker) return `needs a mapping for "${blocker}": migrate it by hand first`;
-    const rerun = planRerun(model, start, reach, of(visits), of(waiting));
-    if (typeof rerun === "string") return rerun;
-    const skipped = rerun.canceled.find(({ elementId: id }) => !ahead.has(pairs.get(id) ?? id));
-    if (skipped) {
-      const name = nameOf(model, skipped.elementId);
-      return `waits at "${name}", which the new version would skip: start from there`;
+}
+
+/** One unreadable instance does not stop the others. */
+function unexamined(unit: Unit, error: Error): Correction {
+  const isGeneral = error instanceof Refusal && (error.status === 401 || error.status >= 500);
+  if (isGeneral || error instanceof Unreachable) throw error;
+  const reason = `could not be examined: ${withoutKeys(error.message)}`;
+  const plans = { exclude: reason, keep: reason, repeat: reason };
+  return { ...unit, results: [], caveats: [], dependents: [], plans };
+}
+
+/** Assigns each instance to the outermost active instance that may hold results of the element. */
+async function unitsOf(instances: readonly ProcessInstance[]) {
+  const known = new Map(instances.map((it) => [it.processInstanceKey, it]));
+  for (let level = instances; level.length > 0;) {
+    const parents = new Set(level.flatMap((it) => it.parentProcessInstanceKey ?? []));
+    const keys = [...parents].filter((it) => !known.has(it));
+    level = [];
+    for (let at = 0; at < keys.length; at += CHUNK) {
+      const filter = { processInstanceKey: { $in: keys.slice(at, at + CHUNK) } };
+      level = level.concat(await findAll("process-instances", filter));
     }
-    // After the migration, a join has its id in the target.
-    const joins = rerun.joins.map((id) => pairs.get(id) ?? id);
-    return {
-      instance,
-      model,
-      rerun: { ...rerun, joins },
-      mapping: isMigrated ? mapping : undefined,
-      watched: forksLater ? [...reach.elements] : [],
-    };
-  };
+    for (const it of level) known.set(it.processInstanceKey, it);
+  }
+  const lineOf = (it: ProcessInstance | undefined): ProcessInstance[] =>
+    it ? [it, ...lineOf(known.get(it.parentProcessInstanceKey ?? ""))] : [];
+  const holders = new Set(instances.map((it) => lineOf(it).find(({ endDate }) => !endDate)));
+  const groups = Map.groupBy(instances, (it) => lineOf(it).findLast((one) => holders.has(one)));
+  const rest = groups.get(undefined) ?? [];
+  const hidden = rest.filter((it) => lineOf(it).at(-1)?.parentProcessInstanceKey);
+  const units = [...groups].flatMap(([instance, them]): Unit[] =>
+    instance ? [{ instance, passed: them.map((it) => it.processInstanceKey) }] : [],
+  );
+  return { units, hidden, ended: rest.length - hidden.length };
 }

@@ -1,23 +1,21 @@
-/** Migrates the instances that have passed an element to the latest version, and runs them again from there. */
+/** Compares the instances that have passed an element with its latest version, and corrects those that differ. */
 import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
+import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useModel } from "../api/ask.ts";
 import { count, many } from "../format.ts";
-import { labelsOf, nameOf } from "../model/elements.ts";
+import { labelsOf } from "../model/elements.ts";
 import { Dialog, DialogFooter } from "../parts/dialog.tsx";
 import { SelectField } from "../parts/form.tsx";
 import { Button, Failed, Loading, Nothing } from "../parts/small.tsx";
+import { toggled } from "../parts/table.tsx";
 import { latestProcess } from "../processes/latest.ts";
-import {
-  type Candidates,
-  type Correction,
-  findCandidates,
-  INSTANCES_MAX,
-  type Target,
-} from "./candidates.ts";
+import { type Candidates, findCandidates, INSTANCES_MAX } from "./candidates.ts";
+import type { Correction } from "./examine.ts";
+import { type Fix, loadFix } from "./fix.ts";
 import { Outcome } from "./outcome.tsx";
-import { InstanceList, Preview, Reasons } from "./preview.tsx";
-import { defaultStart, startObstacle } from "./reach.ts";
+import type { Policy } from "./plan.ts";
+import { InstanceList, PolicyChoice, Preview, Reasons } from "./preview.tsx";
 import { correctAll, type Results } from "./run.ts";
 import type { Subject } from "./subject.ts";
 
@@ -41,82 +39,81 @@ export function CorrectionDialog({ subject, keys, onClose }: Props) {
   });
   const definition = latest.data;
   const { data: model, error } = useModel(definition?.processDefinitionKey, process);
-  const [chosen, setChosen] = useState<string>();
+  const [element, setElement] = useState(subject.element);
   const [hasBegun, setHasBegun] = useState(false);
-  const start = chosen ?? (model ? defaultStart(model, subject.element) : "");
-  const element = model?.elements.get(start);
-  const obstacle = useMemo(
-    () => model && element && startObstacle(model, element),
-    [model, element],
-  );
-  const enclosed = useMemo(() => {
-    const own = model?.elements.get(subject.element);
-    return model && own && startObstacle(model, own);
-  }, [model, subject.element]);
+  const [progress, setProgress] = useState<[done: number, total: number]>();
   const labels = useMemo(() => (model ? [...labelsOf(model, process)] : []), [model, process]);
-  const target =
-    definition && model && element && !obstacle ? { definition, model, start } : undefined;
+  const exists = model?.elements.has(element) === true;
   const found = useQuery({
-    queryKey: ["correction", subject, start, keys],
-    queryFn: () => target && findCandidates(subject, target, keys),
-    enabled: target !== undefined,
+    queryKey: ["correction", subject, element, keys],
+    queryFn: async ({ signal }) => {
+      if (!definition) return null;
+      const fix = await loadFix(subject, definition, element);
+      const onProgress = (done: number, total: number) => setProgress([done, total]);
+      return { fix, candidates: await findCandidates(fix, { keys, signal, onProgress }) };
+    },
+    enabled: exists,
+    structuralSharing: false,
     ...READ_ONCE,
   });
   const close = () => {
     client.invalidateQueries({ queryKey: ["changing"] });
     onClose();
   };
+  const isLoading = latest.isLoading || found.isLoading || (definition && !model && !error);
   return (
     <Dialog title={`Correct the instances that passed "${subject.name}"`} onClose={close}>
-      <div class="stack">
+      <div class="stack correction">
         <Failed error={latest.error ?? error ?? found.error} />
         {definition === null && <Nothing>No version of {process} is deployed.</Nothing>}
         {definition && model && (
           <SelectField
-            label={`Run again in version ${definition.version}, from`}
-            value={element ? start : ""}
+            label={`Fixed element in version ${definition.version} of ${process}${tenant ? `, tenant ${tenant}` : ""}`}
+            value={exists ? element : ""}
             options={labels}
             disabled={hasBegun}
-            onChange={setChosen}
+            onChange={setElement}
           >
-            {!element && <option value="">choose…</option>}
+            {!exists && <option value="">choose…</option>}
           </SelectField>
         )}
-        {enclosed && start !== subject.element && (
-          <p class="quiet">
-            "{subject.name}" cannot run again alone. {enclosed}
-          </p>
-        )}
-        {obstacle && <p class="told warned">{obstacle}</p>}
-        {(latest.isLoading || found.isLoading || (definition && !model && !error)) && <Loading />}
-        {target && found.data && (
-          <Plan
-            key={start}
-            found={found.data}
-            target={target}
-            onBegin={() => setHasBegun(true)}
-            onClose={close}
-          />
+        {isLoading &&
+          (progress ? <Progress of={progress}>instances examined.</Progress> : <Loading />)}
+        {found.data && (
+          <Review key={element} {...found.data} onBegin={() => setHasBegun(true)} onClose={close} />
         )}
       </div>
     </Dialog>
   );
 }
 
-interface PlanProps {
-  found: Candidates;
-  target: Target;
+interface ProgressProps {
+  of: [done: number, total: number];
+  children: ComponentChildren;
+}
+
+const Progress = ({ of: [done, total], children }: ProgressProps) => (
+  <div class="row" role="status">
+    <progress aria-label="Progress" max={total} value={done} />
+    {count(done)} of {count(total)} {children}
+  </div>
+);
+
+interface ReviewProps {
+  fix: Fix;
+  candidates: Candidates;
   onBegin: () => void;
   onClose: () => void;
 }
 
-function Plan({
-  found: { corrections, refused, hasMore, ended },
-  target,
-  onBegin,
-  onClose,
-}: PlanProps) {
-  const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set());
+const keyOf = (it: Correction): string => it.instance.processInstanceKey;
+
+function Review({ fix, candidates, onBegin, onClose }: ReviewProps) {
+  const { corrections, unaffected } = candidates;
+  const [policy, setPolicy] = useState<Policy>("exclude");
+  const [excluded, setExcluded] = useState<ReadonlySet<string>>(
+    () => new Set(corrections.filter((it) => it.caveats.length > 0).map(keyOf)),
+  );
   const [results, setResults] = useState<Results>(new Map());
   const [progress, setProgress] = useState(0);
   const stop = useRef(new AbortController());
@@ -126,69 +123,90 @@ function Plan({
       onBegin();
       setProgress(0);
       stop.current = new AbortController();
-      const more = await correctAll(chosen, target, stop.current.signal, setProgress);
+      const more = await correctAll(chosen, fix, policy, stop.current.signal, setProgress);
       setResults((before) => new Map([...before, ...more]));
     },
   });
-  const open = useMemo(
-    () => corrections.filter((it) => !results.has(it.instance.processInstanceKey)),
-    [corrections, results],
-  );
-  const chosen = useMemo(
-    () => open.filter((it) => !excluded.has(it.instance.processInstanceKey)),
-    [open, excluded],
-  );
   if (run.isPending) {
     return (
-      <div class="row" role="status">
-        <progress aria-label="Progress" max={run.variables.length} value={progress} />
-        {count(progress)} of {count(run.variables.length)}. Keep this dialog open.
+      <Progress of={[progress, run.variables.length]}>
+        done. Keep this dialog open.
         <Button onClick={() => stop.current.abort()}>Stop</Button>
-      </div>
+      </Progress>
     );
   }
-  const verb = chosen.some((it) => it.mapping) ? "Migrate and run" : "Run";
+  const open = corrections.filter((it) => !results.has(keyOf(it)));
+  const planned = open.flatMap((correction) => {
+    const plan = correction.plans[policy];
+    return typeof plan === "string" ? [] : [{ correction, plan }];
+  });
+  const chosen = planned.filter((it) => !excluded.has(keyOf(it.correction)));
+  const apply = (end?: number) => run.mutate(chosen.slice(0, end).map((it) => it.correction));
+  const repeats = policy === "repeat" && chosen.some((it) => it.plan.rerun);
   return (
     <>
-      {results.size > 0 && (
-        <Outcome
-          corrections={corrections}
-          results={results}
-          start={nameOf(target.model, target.start)}
-        />
-      )}
-      {corrections.length === 0 && <p>No active instance can run again from there.</p>}
-      {open.length > 0 && (
+      {results.size > 0 && <Outcome corrections={corrections} results={results} />}
+      <p>
+        {fix.decision && `Compared with version ${fix.decision.version} of its decision. `}
+        {unaffected > 0 &&
+          `${many(unaffected, "instance is", "instances are")} not affected, and not migrated. `}
+        {corrections.length === 0 && "No active instance needs a correction."}
+      </p>
+      <PolicyChoice corrections={open} value={policy} onChange={setPolicy} />
+      {planned.length > 0 && (
         <>
-          <h3>{many(open.length, "instance")} can run again</h3>
-          <InstanceList corrections={open} excluded={excluded} onChange={setExcluded} />
-          <Preview corrections={chosen} />
+          <h3>{many(planned.length, "instance")} can be corrected</h3>
+          <InstanceList
+            planned={planned}
+            process={fix.target.id}
+            excluded={excluded}
+            onToggle={(key) => setExcluded(toggled(excluded, key))}
+          />
+          <Preview plans={chosen.map((it) => it.plan)} version={fix.definition.version} />
         </>
       )}
-      {(refused.size > 0 || ended.totalItems > 0) && <h3>Not corrected</h3>}
-      <Reasons of={refused} />
+      <LeftOut candidates={{ ...candidates, corrections: open }} policy={policy} />
+      <DialogFooter cancel="Close" onCancel={onClose}>
+        {chosen.length > 1 && <Button onClick={() => apply(1)}>Try with one</Button>}
+        {chosen.length > 0 && (
+          <Button class="main" onClick={() => apply()}>
+            Correct {count(chosen.length)}
+            {repeats && " and repeat steps"}
+          </Button>
+        )}
+      </DialogFooter>
+    </>
+  );
+}
+
+function LeftOut({ candidates, policy }: { candidates: Candidates; policy: Policy }) {
+  const { corrections, ended, hidden, hasMore } = candidates;
+  const reasons = [
+    ...corrections.flatMap(({ instance, plans: { [policy]: reason } }) =>
+      typeof reason === "string" ? [{ instance, reason }] : [],
+    ),
+    ...hidden.map((instance) => ({
+      instance,
+      reason: "has ended, and you cannot read its caller",
+    })),
+  ];
+  return (
+    <>
+      {(reasons.length > 0 || ended.totalItems > 0) && <h3>Not corrected</h3>}
+      <Reasons of={reasons} />
       {ended.totalItems > 0 && (
         <p class="warned">
           {ended.hasMoreTotalItems && "More than "}
-          {many(ended.totalItems, "instance has", "instances have")} ended, and cannot run again.
+          {many(ended.totalItems, "instance has", "instances have")} ended, and cannot be changed.
         </p>
       )}
       {hasMore && (
         <p class="told warned">
-          Only the first {count(INSTANCES_MAX)} active instances were examined. Afterwards, select
-          the others in the list of instances, and choose Migrate.
+          Only {count(INSTANCES_MAX)} active instances, and the {count(INSTANCES_MAX)} called ones
+          that ended last, were examined. To reach others, select them in the list of instances, and
+          choose Migrate.
         </p>
       )}
-      <DialogFooter cancel="Close" onCancel={onClose}>
-        {chosen.length > 1 && (
-          <Button onClick={() => run.mutate(chosen.slice(0, 1))}>Try with one</Button>
-        )}
-        {chosen.length > 0 && (
-          <Button class="main" onClick={() => run.mutate(chosen)}>
-            {verb} {count(chosen.length)} again
-          </Button>
-        )}
-      </DialogFooter>
     </>
   );
 }

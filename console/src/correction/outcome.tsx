@@ -3,7 +3,7 @@ import { useQuery } from "@tanstack/preact-query";
 import { findFirst } from "../api/paging.ts";
 import { many } from "../format.ts";
 import { Failed, InstanceLink } from "../parts/small.tsx";
-import type { Correction } from "./candidates.ts";
+import type { Correction } from "./examine.ts";
 import { Reasons } from "./preview.tsx";
 import type { Results } from "./run.ts";
 
@@ -12,15 +12,15 @@ const POLL_MS = 2_000;
 interface Props {
   corrections: readonly Correction[];
   results: Results;
-  /** The name of the element that was activated. */
-  start: string;
 }
 
-export function Outcome({ corrections, results, start }: Props) {
+export function Outcome({ corrections, results }: Props) {
   const instances = corrections.map((it) => it.instance);
-  const groups = Map.groupBy(instances, (it) => results.get(it.processInstanceKey));
-  const done = groups.get(null) ?? [];
-  const failed = [...groups].flatMap(([reason, them]) => (reason ? [[reason, them] as const] : []));
+  const done = instances.filter((it) => results.get(it.processInstanceKey) === null);
+  const failed = instances.flatMap((instance) => {
+    const reason = results.get(instance.processInstanceKey);
+    return reason ? [{ instance, reason }] : [];
+  });
   const filter = {
     processInstanceKey: { $in: done.map((it) => it.processInstanceKey) },
     hasIncident: true,
@@ -43,12 +43,12 @@ export function Outcome({ corrections, results, start }: Props) {
           ) : (
             many(done.length, "instance")
           )}{" "}
-          started again at "{start}".
+          corrected.
           {failing > 0 && ` ${many(failing, "has", "have")} an incident now.`}
         </span>
       </p>
       <Failed error={error} />
-      <Reasons of={new Map(failed)} />
+      <Reasons of={failed} />
     </>
   );
 }

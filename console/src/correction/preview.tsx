@@ -1,50 +1,154 @@
-/** The instances of a correction, and what it repeats and cancels in them. */
+/** The instances of a correction with their old and new values, and what it repeats, cancels and keeps. */
 import type { ProcessInstance } from "../api/types.ts";
 import { count, many } from "../format.ts";
-import type { Element } from "../model/model.ts";
 import { useFirstRows } from "../parts/more.tsx";
 import { InstanceLink } from "../parts/small.tsx";
-import { toggled } from "../parts/table.tsx";
-import type { Correction } from "./candidates.ts";
+import type { Correction } from "./examine.ts";
+import type { Effect, Plan, Policy } from "./plan.ts";
+import type { Change } from "./runs.ts";
 
 const ROWS = 50;
+/** Characters of a value that is shown unfolded. */
+const SHORT_MAX = 60;
 
-/** What the world outside notices when the element runs again. */
-function effectOf({ kind, jobType, message, signal, timer, calls, link }: Element): string {
-  if (kind === "userTask") return "somebody does the task again";
-  if (jobType) return `the worker of ${jobType} gets a new job`;
-  if (kind === "callActivity") return `a new instance of ${calls} starts`;
-  if (kind === "businessRuleTask") return "the decision is evaluated again";
-  if (kind === "scriptTask") return "its expression is evaluated again";
-  if (timer) return "the timer starts again";
-  if (signal && /Throw|end/.test(kind)) return "the signal is broadcast again";
-  if (message || signal) return `it waits for another "${message ?? signal}"`;
-  if (kind === "intermediateThrowEvent" && !link) return "its event is thrown again";
-  return /subProcess/i.test(kind) ? "all that it contains runs again" : "";
-}
+const POLICIES: [Policy, string][] = [
+  ["exclude", "Repeat nothing, and leave out instances whose results may depend on an old value"],
+  ["keep", "Repeat nothing, keep their results, and set the values"],
+  ["repeat", "Repeat them: workers get new jobs, and tasks and messages are needed again"],
+];
 
-interface EffectsProps {
-  title: string;
+interface ChoiceProps {
   corrections: readonly Correction[];
-  ids: (correction: Correction) => readonly string[];
-  effect: (element: Element) => string;
+  value: Policy;
+  onChange: (policy: Policy) => void;
 }
 
-function Effects({ title, corrections, ids, effect }: EffectsProps) {
-  const elements = corrections.flatMap((it) =>
-    [...new Set(ids(it))].flatMap((id) => it.model.elements.get(id) ?? []),
+/** Absent if it makes no difference. */
+export function PolicyChoice({ corrections, value, onChange }: ChoiceProps) {
+  const matters = ({ plans: { exclude, repeat } }: Correction) =>
+    typeof exclude === "string" ? exclude !== repeat : exclude.kept.length > 0;
+  if (!corrections.some(matters)) return null;
+  const planned = (policy: Policy) =>
+    corrections.filter((it) => typeof it.plans[policy] !== "string").length;
+  return (
+    <fieldset>
+      <legend>Jobs, tasks and messages since the fault</legend>
+      {POLICIES.map(([policy, label]) => (
+        <label key={policy}>
+          <input
+            type="radio"
+            name="policy"
+            checked={policy === value}
+            onChange={() => onChange(policy)}
+          />
+          <span>
+            {label} <span class="quiet">(corrects&nbsp;{count(planned(policy))})</span>
+          </span>
+        </label>
+      ))}
+    </fieldset>
   );
-  const rows = [...Map.groupBy(elements, (it) => it.id).values()].flatMap((them) =>
-    them[0] && effect(them[0]) ? [{ element: them[0], instances: them.length }] : [],
+}
+
+function Difference({ name, before = "not set", after = "not set" }: Change) {
+  const values = (
+    <span class="value">
+      {before} → {after}
+    </span>
   );
-  if (rows.length === 0) return null;
+  if (before.length + after.length <= 2 * SHORT_MAX) {
+    return (
+      <div>
+        {name}: {values}
+      </div>
+    );
+  }
+  return (
+    <details>
+      <summary>{name}: a long value</summary>
+      {values}
+    </details>
+  );
+}
+
+interface ListProps {
+  planned: readonly { correction: Correction; plan: Plan }[];
+  /** The id of the fixed process. */
+  process: string;
+  excluded: ReadonlySet<string>;
+  onToggle: (key: string) => void;
+}
+
+export function InstanceList({ planned, process, excluded, onToggle }: ListProps) {
+  const [shown, more] = useFirstRows(planned, ROWS);
+  return (
+    <div>
+      <ul class="plain results" aria-label="Instances to correct">
+        {shown.map(({ correction, plan }) => {
+          const { processInstanceKey: key, businessId } = correction.instance;
+          return (
+            <li key={key}>
+              <input
+                type="checkbox"
+                aria-label={`Correct ${businessId ?? key}`}
+                checked={!excluded.has(key)}
+                onChange={() => onToggle(key)}
+              />
+              <Row correction={correction} plan={plan} process={process} />
+            </li>
+          );
+        })}
+      </ul>
+      {more}
+    </div>
+  );
+}
+
+function Row({ correction, plan, process }: ListProps["planned"][number] & { process: string }) {
+  const { instance, results, caveats } = correction;
+  const isWritten = (result: Change) =>
+    plan.writes.some((it) => it.name === result.name && it.after === result.after);
+  return (
+    <div>
+      <InstanceLink of={instance} />{" "}
+      <span class="quiet">
+        {instance.processDefinitionId === process
+          ? `version ${instance.processDefinitionVersion}`
+          : `${instance.processDefinitionId}, the caller`}
+        {plan.rerun && `; runs again from "${plan.rerun.name}"`}
+        {instance.state === "SUSPENDED" && "; it stays suspended"}
+      </span>
+      {results
+        .filter((it) => !isWritten(it))
+        .map((it) => (
+          <Difference key={it.name} {...it} name={`The element's ${it.name}`} />
+        ))}
+      {plan.writes.map((it) => (
+        <Difference
+          key={`${it.scopeKey} ${it.name}`}
+          {...it}
+          name={it.scope ? `${it.name} in "${it.scope}"` : it.name}
+        />
+      ))}
+      {caveats.length > 0 && <div class="warned">Check it first: {caveats.join("; ")}.</div>}
+    </div>
+  );
+}
+
+/** Each line once, with the number of instances that have it. */
+function Lines({ title, of }: { title: string; of: readonly string[][] }) {
+  const lines = Map.groupBy(
+    of.flatMap((it) => [...new Set(it)]),
+    (it) => it,
+  );
+  if (lines.size === 0) return null;
   return (
     <section aria-label={title}>
       <h3>{title}</h3>
       <ul class="changes">
-        {rows.map(({ element, instances }) => (
-          <li key={element.id}>
-            <b>{element.name}</b> in {many(instances, "instance")}: {effect(element)}
+        {[...lines].map(([text, all]) => (
+          <li key={text}>
+            {text} <span class="quiet">({many(all.length, "instance")})</span>
           </li>
         ))}
       </ul>
@@ -52,83 +156,41 @@ function Effects({ title, corrections, ids, effect }: EffectsProps) {
   );
 }
 
-export function Preview({ corrections }: { corrections: readonly Correction[] }) {
+export function Preview({ plans, version }: { plans: readonly Plan[]; version: number }) {
+  const lines = (effects: readonly Effect[]) => effects.map((it) => `"${it.name}": ${it.text}`);
+  const migrated = plans.reduce((sum, it) => sum + it.migrations.length, 0);
   return (
     <>
-      <Effects
+      <Lines
         title="Repeated, if the token takes the same path"
-        corrections={corrections}
-        ids={(it) => it.rerun.repeated}
-        effect={effectOf}
+        of={plans.map((it) => lines(it.repeated))}
       />
-      <Effects
-        title="Canceled now"
-        corrections={corrections}
-        ids={(it) => it.rerun.canceled.map(({ elementId }) => elementId)}
-        effect={({ kind, jobType }) =>
-          kind === "userTask"
-            ? "the open task ends, with its assignee and drafts"
-            : jobType
-              ? "a worker that has the job cannot complete it"
-              : "it is terminated, with all that it has started"
-        }
-      />
-      <p class="quiet">
-        Nothing is undone or compensated. Elements read the variables as they are now, not as they
-        were.
-      </p>
+      <Lines title="Canceled now" of={plans.map((it) => lines(it.canceled))} />
+      <Lines title="Not repeated" of={plans.map((it) => it.kept)} />
+      {plans.length > 0 && (
+        <p class="quiet">
+          {migrated > 0 && `${many(migrated, "instance")} will be migrated to version ${version}. `}
+          Nothing outside Skep is undone or compensated.
+        </p>
+      )}
     </>
   );
 }
 
-interface ListProps {
-  corrections: readonly Correction[];
-  excluded: ReadonlySet<string>;
-  onChange: (excluded: ReadonlySet<string>) => void;
-}
-
-export function InstanceList({ corrections, excluded, onChange }: ListProps) {
-  const [shown, more] = useFirstRows(corrections, ROWS);
-  return (
-    <div>
-      <ul class="plain results" aria-label="Instances to correct">
-        {shown.map(({ instance, model, rerun }) => (
-          <li key={instance.processInstanceKey} class="row">
-            <input
-              type="checkbox"
-              aria-label={`Correct ${instance.businessId ?? instance.processInstanceKey}`}
-              checked={!excluded.has(instance.processInstanceKey)}
-              onChange={() => onChange(toggled(excluded, instance.processInstanceKey))}
-            />
-            <InstanceLink of={instance} />
-            <span class="quiet">
-              version {instance.processDefinitionVersion}, at{" "}
-              {rerun.canceled.map((it) => model.elements.get(it.elementId)?.name).join(", ") ||
-                "a join"}
-              {instance.state === "SUSPENDED" && "; it stays suspended"}
-            </span>
-          </li>
-        ))}
-      </ul>
-      {more}
-    </div>
-  );
-}
-
-/** Instances, grouped by what holds for each of them. */
-export function Reasons({ of }: { of: ReadonlyMap<string, readonly ProcessInstance[]> }) {
+/** Instances, grouped by their reasons. */
+export function Reasons({ of }: { of: readonly { instance: ProcessInstance; reason: string }[] }) {
   return (
     <>
-      {[...of].map(([reason, instances]) => (
+      {[...Map.groupBy(of, (it) => it.reason)].map(([reason, all]) => (
         <details key={reason} class="warned">
           <summary>
-            {many(instances.length, "instance")}: {reason}
+            {many(all.length, "instance")}: {reason}
           </summary>
           <p class="row padded">
-            {instances.slice(0, ROWS).map((it) => (
-              <InstanceLink key={it.processInstanceKey} of={it} />
+            {all.slice(0, ROWS).map(({ instance }) => (
+              <InstanceLink key={instance.processInstanceKey} of={instance} />
             ))}
-            {instances.length > ROWS && `and ${count(instances.length - ROWS)} more`}
+            {all.length > ROWS && `and ${count(all.length - ROWS)} more`}
           </p>
         </details>
       ))}

@@ -1,79 +1,104 @@
-/** Migrates instances, and moves their tokens back. These are two commands for each. */
-import { post, Refusal } from "../api/client.ts";
-import { findAll } from "../api/paging.ts";
+/**
+ * Applies corrections. The requests for one instance are ordered so that it is valid after each: the migration, the
+ * values, and then one modification that restores variables and moves tokens. The next examination finds what is left.
+ */
+import { call, post, Raw, Refusal } from "../api/client.ts";
+import { object } from "../json.ts";
 import { doWithOne } from "../operations/actions.ts";
-import type { Correction, Target } from "./candidates.ts";
-
-/** Of the six connections that a browser opens to a host, this leaves some for the page. */
-const CONCURRENCY = 3;
+import { type Correction, dependentsOf, examine, replayUnit, withoutKeys } from "./examine.ts";
+import type { Fix } from "./fix.ts";
+import { isAffected, type Plan, type Policy, type Write } from "./plan.ts";
+import { forEach } from "./pool.ts";
 
 /** By instance key: why it failed, or null. Instances that were not reached are absent. */
 export type Results = ReadonlyMap<string, string | null>;
 
-const AGAIN = "Open this dialog again to see where it is now.";
+const AGAIN = "Open this dialog again to see what is left.";
 
-/** A modification fails if a token is gone, but not if there is a new one. */
-async function hasNewToken({ instance, rerun, watched }: Correction): Promise<boolean> {
-  if (watched.length === 0) return false;
-  const { processInstanceKey } = instance;
-  const filter = { processInstanceKey, state: "ACTIVE", elementId: { $in: watched } };
-  const items = await findAll("element-instances", filter);
-  return items.some(
-    (it) =>
-      !rerun.canceled.some(
-        (old) =>
-          old.elementInstanceKey === it.elementInstanceKey ||
-          (old.type === "MULTI_INSTANCE_BODY" && old.elementId === it.elementId),
-      ),
+const documentOf = (writes: readonly Write[]): string =>
+  object(writes.map(({ name, after = "null" }) => [name, after]));
+
+/** The requests of a plan, in order. */
+export function requestsOf({ migrations, writes, rerun }: Plan, fix: Fix) {
+  const requests: (() => Promise<unknown>)[] = migrations.map(
+    ({ processInstanceKey, mapping }) =>
+      () =>
+        doWithOne("migrate", processInstanceKey, { target: fix.target.key, mapping }),
   );
+  const separate = writes.filter((it) => it.scopeId === undefined);
+  for (const [key, all] of Map.groupBy(separate, (it) => it.scopeKey)) {
+    const body = new Raw(`{"local":true,"variables":${documentOf(all)}}`);
+    requests.push(() => call("PUT", `/v2/element-instances/${key}/variables`, { body }));
+  }
+  if (!rerun) return requests;
+  const instructions = [...Map.groupBy(writes, (it) => it.scopeId)].flatMap(([id, all]) =>
+    id === undefined ? [] : `{"scopeId":${JSON.stringify(id)},"variables":${documentOf(all)}}`,
+  );
+  const activation = object([
+    ["elementId", JSON.stringify(rerun.elementId)],
+    ["ancestorElementInstanceKey", JSON.stringify(rerun.ancestorKey)],
+    ["variableInstructions", `[${instructions}]`],
+  ]);
+  const body = object([
+    ["activateInstructions", `[${activation}]`],
+    ["terminateInstructions", JSON.stringify(rerun.terminate)],
+  ]);
+  const path = `/v2/process-instances/${rerun.processInstanceKey}/modification`;
+  return [...requests, () => post(path, new Raw(body))];
 }
 
-/** Returns why it left the instance alone, or null. */
-async function correct(correction: Correction, target: Target): Promise<string | null> {
-  if (await hasNewToken(correction)) return `not changed, because it has moved on. ${AGAIN}`;
-  const { instance, rerun, mapping } = correction;
-  const key = instance.processInstanceKey;
-  const details = { target: target.definition.processDefinitionKey, mapping: mapping ?? [] };
-  if (mapping) await doWithOne("migrate", key, details);
-  try {
-    await post(`/v2/process-instances/${key}/modification`, {
-      activateInstructions: [{ elementId: target.start }],
-      terminateInstructions: [
-        ...rerun.canceled.map(({ elementInstanceKey }) => ({ elementInstanceKey })),
-        ...rerun.joins.map((elementId) => ({ elementId })),
-      ],
+/** Returns why the instance is not corrected, or null. */
+async function correct(shown: Correction, fix: Fix, policy: Policy): Promise<string | null> {
+  const plan = shown.plans[policy];
+  if (typeof plan === "string") return plan;
+  // Setting a variable has no precondition, so the history is checked directly before and after.
+  const now = await examine(shown, fix);
+  const summary = (it?: Correction) => JSON.stringify([it?.plans[policy], it?.caveats]);
+  if (summary(now) !== summary(shown)) return `not changed, because it has moved on. ${AGAIN}`;
+  for (const [at, send] of requestsOf(plan, fix).entries()) {
+    await send().catch((error: Error) => {
+      const isRejected = error instanceof Refusal && error.status < 500;
+      const state = at > 0 ? "only partly corrected" : "not changed";
+      error.message = `${isRejected ? state : "its outcome is unknown"}. ${AGAIN} The cause: ${error.message}`;
+      throw error;
     });
-    return null;
-  } catch (error) {
-    const isRejected = error instanceof Refusal && error.status < 500;
-    const outcome = isRejected ? "not run again" : "it is unknown whether it ran again";
-    const failure = error as Error;
-    failure.message = `${mapping ? "migrated, but " : ""}${outcome}. ${AGAIN} The cause: ${failure.message}`;
-    throw failure;
   }
+  const problem = await verify(shown, plan, fix).catch(
+    (error: Error) => `changed, but could not be checked: ${error.message}`,
+  );
+  return problem && `${problem}. ${AGAIN}`;
+}
+
+async function verify(shown: Correction, plan: Plan, fix: Fix): Promise<string | null> {
+  const after = await replayUnit(shown, fix);
+  // A modification is atomic, and may let the instance end.
+  if (typeof after === "string")
+    return plan.rerun ? null : `changed, but could not be checked: ${after}`;
+  const uses = after.uses.filter((it) => it.kind !== "unknown");
+  const isRaced = dependentsOf(after.accepted).some((it) => !shown.dependents.includes(it));
+  if (isRaced) return "changed, but a step has used an old value at the same moment";
+  return isAffected({ ...after, uses }) ? "changed, but still differs from the fixed model" : null;
 }
 
 /** Stops early when `stop` is aborted, the server is unreachable or the session has ended. */
 export async function correctAll(
   corrections: readonly Correction[],
-  target: Target,
+  fix: Fix,
+  policy: Policy,
   stop: AbortSignal,
-  onProgress: (done: number) => void,
+  onProgress?: (done: number) => void,
 ): Promise<Results> {
   const results = new Map<string, string | null>();
-  const queue = corrections.toReversed();
-  const work = async () => {
-    for (let it = queue.pop(); it && !stop.aborted; it = queue.pop()) {
-      const key = it.instance.processInstanceKey;
-      try {
-        results.set(key, await correct(it, target));
-      } catch (error) {
-        results.set(key, (error as Error).message.replace(/\b\d{16,}\b/g, "…"));
-        if (!(error instanceof Refusal) || error.status === 401) queue.length = 0;
-      }
-      onProgress(results.size);
+  const failure = new AbortController();
+  await forEach(corrections, AbortSignal.any([stop, failure.signal]), async (it) => {
+    const key = it.instance.processInstanceKey;
+    try {
+      results.set(key, await correct(it, fix, policy));
+    } catch (error) {
+      results.set(key, withoutKeys((error as Error).message));
+      if (!(error instanceof Refusal) || error.status === 401) failure.abort();
     }
-  };
-  await Promise.all(Array.from({ length: CONCURRENCY }, work));
+    onProgress?.(results.size);
+  });
   return results;
 }

@@ -31,7 +31,7 @@ export function StepActions({ process, definition, element }: Props) {
       {called && kind === "userTask" && (
         <EditLink of={{ formId: called, ...query }}>Edit its form</EditLink>
       )}
-      <CorrectionButton subject={subject}>Run again from here…</CorrectionButton>
+      <CorrectionButton subject={subject}>Correct instances…</CorrectionButton>
     </div>
   );
 }

@@ -33,6 +33,7 @@ export function Workspace({ initial, onMove }: Props) {
   const [imports, setImports] = useState(0);
   const [isDeploying, setIsDeploying] = useState(false);
   const [skipped, setSkipped] = useState<string>();
+  const [deployedTo, setDeployedTo] = useState<string>();
   const source = useRef<HTMLTextAreaElement>(null);
   const lint = useFindings(draft);
   const newer = useNewerVersion(draft);
@@ -69,6 +70,7 @@ export function Workspace({ initial, onMove }: Props) {
     }
   };
   const onDeployed = (deployment: Deployment, sent: Draft) => {
+    setDeployedTo(deployment.tenantId);
     const next = baseAfter(deployment, draft);
     const expected = (newer.newer ?? base)?.version;
     const isSame = next && next.id === base?.id && next.tenantId === base.tenantId;
@@ -178,7 +180,9 @@ export function Workspace({ initial, onMove }: Props) {
           tenant={tenant || undefined}
           latest={newer.newer ?? base}
           next={
-            subject && (
+            // A fix in one tenant changes nothing in another.
+            subject &&
+            (subject.tenant ?? deployedTo) === deployedTo && (
               <CorrectionButton subject={subject} class="main">
                 Correct the instances that passed "{subject.name}"…
               </CorrectionButton>

@@ -93,7 +93,7 @@ export function Effects({ effects, instances }: Props) {
                 subject={{ ...origin, element: id, name }}
                 keys={instances.map((it) => it.processInstanceKey)}
               >
-                Run again from "{name}"…
+                Correct "{name}"…
               </CorrectionButton>
             </div>
           )}

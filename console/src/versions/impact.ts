@@ -14,7 +14,7 @@ import { type Inputs, rebuildInputs, withRequired } from "../decisions/inputs.ts
 import { readTrace, xmlPath } from "../decisions/queries.ts";
 import { readDecisions } from "../decisions/table.ts";
 import { VARIABLES } from "../instance/scopes.ts";
-import { children, object } from "../json.ts";
+import { canonical, children, object } from "../json.ts";
 import {
   isExact,
   isResultVariable,
@@ -233,13 +233,4 @@ function judge(
             .map((it) => `${it.decisionDefinitionId} = ${it.result}`),
         ];
   return { trace, verdict, result: after, reason, assumed, inputs: shown };
-}
-
-/** The same JSON text for equal values, whatever the order of their members. */
-function canonical(json: string): string {
-  const members = [...children(json)].map(([name, it]) => [name, canonical(it)] as const);
-  if (json.startsWith("[")) return `[${members.map(([, it]) => it)}]`;
-  return json.startsWith("{")
-    ? object(members.sort(([one], [other]) => (one < other ? -1 : 1)))
-    : json;
 }
