@@ -27,6 +27,15 @@ const work = async (type: string, variables = {}) => {
 };
 const set = (key: string, variables: object) =>
   client().request("PUT", `/v2/element-instances/${key}/variables`, { variables });
+const correlate = (correlationKey: string, variables = {}) =>
+  client().request("POST", "/v2/messages/correlation", { name: "paid", correlationKey, variables });
+const message = (key: string) =>
+  `<bpmn:message id="m" name="paid"><bpmn:extensionElements><zeebe:subscription correlationKey="=${key}"/></bpmn:extensionElements></bpmn:message>`;
+const receive = (extensions = "") => ({
+  id: "wait",
+  name: "",
+  xml: `<bpmn:receiveTask id="wait" messageRef="m"><bpmn:extensionElements>${extensions}</bpmn:extensionElements></bpmn:receiveTask>`,
+});
 
 /** An instance with `total` 100 that has passed the faulty script, and the deployed fix. */
 async function faulty(id: string, rest: Nodes = [], fix = "total + 5", more = "") {
@@ -140,16 +149,26 @@ it("changes nothing in an instance that has moved on since the preview", async (
 });
 
 it("opens a subscription again whose correlation key was wrong", async () => {
-  const message =
-    '<bpmn:message id="m" name="paid"><bpmn:extensionElements><zeebe:subscription correlationKey="=string(total)"/></bpmn:extensionElements></bpmn:message>';
-  const wait = { id: "wait", name: "", xml: '<bpmn:receiveTask id="wait" messageRef="m"/>' };
-  const key = await faulty("keyed", [wait], undefined, message);
+  const key = await faulty("keyed", [receive()], undefined, message("string(total)"));
   expect(await (await only("keyed")).apply("exclude")).toBeNull();
-  await client().request("POST", "/v2/messages/correlation", {
-    name: "paid",
-    correlationKey: "105",
-  });
+  await correlate("105");
   expect(await client().count("user-tasks", { processInstanceKey: key })).toBe(1);
+});
+
+it("needs a choice to restart an element that has consumed its message", async () => {
+  const output =
+    '<zeebe:ioMapping><zeebe:output source="=assert(total, total = 105)" target="paid"/></zeebe:ioMapping>';
+  await faulty("consumed", [receive(output)], undefined, message("1"));
+  await correlate("1");
+  expect((await only("consumed")).plans.keep).toMatch('"wait" may be repeated');
+});
+
+it("needs a choice to restart a user task that has listeners", async () => {
+  const extensions =
+    '<zeebe:assignmentDefinition candidateGroups="=string(total)"/><zeebe:taskListeners><zeebe:taskListener eventType="creating" type="notify"/></zeebe:taskListeners>';
+  await faulty("notified", [userTask("check", "Check", extensions)]);
+  await work("notify");
+  expect((await only("notified")).plans.keep).toMatch('"Check" may be repeated');
 });
 
 it("takes back an error that a worker threw because of the old value", async () => {

@@ -29,6 +29,8 @@ export interface Node {
   attachedTo: string | undefined;
   /** A worker or a person sees its variables. */
   actor: "worker" | "user" | undefined;
+  /** It creates jobs, for itself or for its listeners. */
+  hasJobs: boolean;
   /** What happens outside the engine if it runs again. */
   effect: string | undefined;
   canActivate: boolean;
@@ -134,6 +136,7 @@ function nodeOf(tag: Tag): Node {
       .map((it) => it.id),
     attachedTo: tag.attachedToRef?.id,
     actor: kind === "UserTask" ? "user" : hasJob ? "worker" : undefined,
+    hasJobs: hasJob || extension(tag, "taskListeners") !== undefined,
     effect: effectOf(kind, event, jobType) ?? (hasJob ? "its listeners run again" : undefined),
     canActivate:
       !["Process", "StartEvent", "BoundaryEvent"].includes(kind) &&

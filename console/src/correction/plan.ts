@@ -49,6 +49,10 @@ export const NEEDS_CHOICE = "It needs your choice above.";
 
 const isActive = (it: Visit): boolean => it.state === "active";
 
+/** Whether restarting an active element may repeat work. An incident of its output mappings follows that work. */
+const startsAgain = ({ node, called, incident }: Visit): boolean =>
+  node.hasJobs || (node.call ? !called : incident !== undefined && node.outputs.length > 0);
+
 /** A string says why the instance is left out. */
 export function planFor(replayed: Replayed, fix: Fix, policy: Policy): Plan | string {
   const { uses, trace } = replayed;
@@ -65,7 +69,6 @@ export function planFor(replayed: Replayed, fix: Fix, policy: Policy): Plan | st
   const canceled = effects.filter(isActive);
   const writes = writesOf(replayed, fix, cut);
   if (policy !== "repeat") {
-    const startsAgain = (it: Visit) => it.node.actor === "worker" || (it.node.call && !it.called);
     const again = repeated.find((it) => !it.called) ?? canceled.find(startsAgain);
     const open =
       required.find((it) => it.kind === "unknown")?.reason ??
