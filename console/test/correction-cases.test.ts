@@ -171,6 +171,15 @@ it("needs a choice to restart a user task that has listeners", async () => {
   expect((await only("notified")).plans.keep).toMatch('"Check" may be repeated');
 });
 
+it("needs a choice for a value that a message may have confirmed", async () => {
+  const key = await faulty("messaged", [receive()], undefined, message("2"));
+  await correlate("2", { total: 150 });
+  const { plans, apply } = await only("messaged");
+  expect(plans.exclude).toMatch("may have confirmed the old total");
+  expect(await apply("keep")).toBeNull();
+  expect(await variable(key, "total")).toBe("105");
+});
+
 it("takes back an error that a worker threw because of the old value", async () => {
   const charge = task("charge", "Charge", "declined");
   charge.xml +=

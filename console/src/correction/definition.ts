@@ -31,6 +31,8 @@ export interface Node {
   actor: "worker" | "user" | undefined;
   /** It creates jobs, for itself or for its listeners. */
   hasJobs: boolean;
+  /** It gets the variables of a message or signal. */
+  isReceiver: boolean;
   /** What happens outside the engine if it runs again. */
   effect: string | undefined;
   canActivate: boolean;
@@ -137,6 +139,7 @@ function nodeOf(tag: Tag): Node {
     attachedTo: tag.attachedToRef?.id,
     actor: kind === "UserTask" ? "user" : hasJob ? "worker" : undefined,
     hasJobs: hasJob || extension(tag, "taskListeners") !== undefined,
+    isReceiver: kind === "ReceiveTask" || (/Message|Signal/.test(event) && !/Throw|End/.test(kind)),
     effect: effectOf(kind, event, jobType) ?? (hasJob ? "its listeners run again" : undefined),
     canActivate:
       !["Process", "StartEvent", "BoundaryEvent"].includes(kind) &&

@@ -49,7 +49,7 @@ class Replay {
         if (event.isManual && runs.differs(event.write)) runs.edit(event.write);
         else runs.setBoth([event.write], event.by);
       } else if (event.type === "rewind") this.rewind(event.visits);
-      else if (event.type === "terminate") uses.ended(event.visit, false);
+      else if (event.type === "terminate") uses.ended(event.visit, []);
       else await this.transition(event);
       runs.at += 1;
     }
@@ -196,7 +196,7 @@ class Replay {
   private async exit(event: Transition): Promise<void> {
     const { visit, node, writes } = event;
     if (visit.loop === "body") return this.exitBody(event);
-    this.uses.ended(visit, writes.length > 0);
+    this.uses.ended(visit, writes);
     if (isSplit(node)) return this.checkSplit(event);
     const next = this.fixedNode(event);
     const result = delivered(visit, node, writes, this.runs.actual);

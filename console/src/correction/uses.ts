@@ -1,7 +1,7 @@
 /** The steps that have met a differing value, and whose reaction to the fixed one cannot be computed. */
 import { findFirst } from "../api/paging.ts";
 import type { Runs } from "./runs.ts";
-import { chainOf, mentions } from "./scopes.ts";
+import { type Assignment, chainOf, mentions } from "./scopes.ts";
 import type { Transition, Visit } from "./trace.ts";
 
 export interface Use {
@@ -49,7 +49,7 @@ export class Uses {
   }
 
   /** An element is about to end. */
-  ended(visit: Visit, hasWrites: boolean): void {
+  ended(visit: Visit, writes: readonly Assignment[]): void {
     const { runs } = this;
     const { node, state, submitted } = visit;
     const deferred = [...node.settings].flatMap(([path, it]) => (DEFERRED.test(path) ? it : []));
@@ -58,12 +58,20 @@ export class Uses {
     const locals = runs.differingIn(visit);
     if (/Throw|End/.test(node.kind) && !node.actor && locals.length > 0)
       this.add(visit, "path", `has thrown its event with the old ${locals.join(", ")}`);
+    if (node.isReceiver && node.outputs.length === 0 && state === "completed") {
+      // The history lacks the variables of a message that have changed nothing.
+      const same = runs
+        .differingFrom(visit)
+        .filter((it) => !writes.some(({ name }) => name === it));
+      if (same.length > 0)
+        this.add(visit, "result", `may have confirmed the old ${same.join(", ")}`);
+    }
     const isOpaque = node.call !== undefined && !visit.called;
     if ((!node.actor && !isOpaque) || visit.loop === "body" || visit.isSuperseded) return;
     const earlier = (visit.start > runs.correctedAt && this.seen.get(visit)) || [];
     const names = [...new Set([...runs.differingFrom(visit), ...earlier])].join(", ");
     if (names === "") return;
-    const hasResult = state !== "completed" || hasWrites || (submitted?.size ?? 0) > 0;
+    const hasResult = state !== "completed" || writes.length > 0 || (submitted?.size ?? 0) > 0;
     if (hasResult || isOpaque || locals.length > 0)
       this.add(visit, "result", `ran with the old ${names}, and its result may depend on that`);
     else this.add(visit, "visible", `ran with the old ${names}`);
