@@ -1,5 +1,5 @@
 /** What a correction plans and refuses in situations that the random models do not have. */
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import type { Plan, Policy } from "../src/correction/plan.ts";
 import { correctAll } from "../src/correction/run.ts";
 import { correctionServer, examineAll, NEVER } from "./correction-server.ts";
@@ -146,6 +146,21 @@ it("changes nothing in an instance that has moved on since the preview", async (
   await work("moved", { paid: 150 });
   expect(await apply("exclude")).toMatch("has moved on");
   expect(await variable(key, "total")).toBe("150");
+});
+
+it.each([
+  ["activated", (type: string) => client().activate(type)],
+  ["completed", work],
+])("reports a job that is %s between the check and the write", async (id, race) => {
+  await faulty(id, [task("charge", "Charge", id)]);
+  const { apply } = await only(id);
+  const send = fetch;
+  const spy = vi.spyOn(globalThis, "fetch").mockImplementation(async (url, init) => {
+    if (init?.method === "PUT") await race(id);
+    return send(url, init);
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect(await apply("exclude")).toMatch("may have used an old value");
 });
 
 it("opens a subscription again whose correlation key was wrong", async () => {

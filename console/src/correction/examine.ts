@@ -27,7 +27,7 @@ export interface Correction extends Unit {
   caveats: string[];
   /** A string says why the instance is left out. */
   plans: Record<Policy, Plan | string>;
-  /** The keys of the element instances whose results may depend on an old value. */
+  /** The keys of the element instances that may have used an old value. */
   dependents: string[];
 }
 
@@ -52,9 +52,6 @@ export async function replayUnit({ instance, passed }: Unit, fix: Fix): Promise<
   return trace.visits[0]?.state === "active" ? replay(trace, fix) : "has ended";
 }
 
-export const dependentsOf = (uses: Replayed["uses"]): string[] =>
-  uses.filter((it) => it.kind === "result").map((it) => it.visit.key);
-
 /** Nothing if the fix does not affect it. */
 export async function examine(unit: Unit, fix: Fix): Promise<Correction | undefined> {
   const replayed = await replayUnit(unit, fix);
@@ -70,9 +67,10 @@ export async function examine(unit: Unit, fix: Fix): Promise<Correction | undefi
     return { ...unit, results: [], caveats: [], dependents: [], plans: plans(plan) };
   }
   if (!isAffected(replayed)) return undefined;
-  const { results, caveats, uses } = replayed;
+  const { results, caveats } = replayed;
+  const dependents = replayed.dependents.map((it) => it.key);
   const planned = plans((policy) => planFor(replayed, fix, policy));
-  return { ...unit, results, caveats, dependents: dependentsOf(uses), plans: planned };
+  return { ...unit, results, caveats, dependents, plans: planned };
 }
 
 /** A task that is still in its first pass has overwritten nothing, so it can restart without a history. */

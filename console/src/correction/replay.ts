@@ -16,8 +16,8 @@ export interface Replayed {
   trace: Trace;
   runs: Runs;
   uses: Use[];
-  /** The uses that an earlier correction has left as they are. */
-  accepted: Use[];
+  /** The element instances that may have used an old value, also if an earlier correction has kept them. */
+  dependents: Visit[];
   /** The results of the fixed element in the first pass in which they differ. */
   results: Change[];
   /** Why the user has to select the instance. */
@@ -46,8 +46,10 @@ class Replay {
     const { runs, uses, fix } = this;
     for (const event of trace.events) {
       if (event.type === "write") {
-        if (event.isManual && runs.differs(event.write)) runs.edit(event.write);
-        else runs.setBoth([event.write], event.by);
+        if (event.isManual && runs.differs(event.write)) {
+          uses.editing(event.write);
+          runs.edit(event.write);
+        } else runs.setBoth([event.write], event.by);
       } else if (event.type === "rewind") this.rewind(event.visits);
       else if (event.type === "terminate") uses.ended(event.visit, []);
       else await this.transition(event);
@@ -68,7 +70,7 @@ class Replay {
       trace,
       runs,
       uses: uses.all.filter((it) => !isAccepted(it)),
-      accepted: uses.all.filter(isAccepted),
+      dependents: [...uses.all.map((it) => it.visit), ...(await uses.taken())],
       results: this.results,
       caveats: [...this.caveats],
     };

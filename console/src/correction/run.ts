@@ -5,7 +5,7 @@
 import { call, post, Raw, Refusal } from "../api/client.ts";
 import { object } from "../json.ts";
 import { doWithOne } from "../operations/actions.ts";
-import { type Correction, dependentsOf, examine, replayUnit, withoutKeys } from "./examine.ts";
+import { type Correction, examine, replayUnit, withoutKeys } from "./examine.ts";
 import type { Fix } from "./fix.ts";
 import { isAffected, type Plan, type Policy, type Write } from "./plan.ts";
 import { forEach } from "./pool.ts";
@@ -74,9 +74,14 @@ async function verify(shown: Correction, plan: Plan, fix: Fix): Promise<string |
   // A modification is atomic, and may let the instance end.
   if (typeof after === "string")
     return plan.rerun ? null : `changed, but could not be checked: ${after}`;
+  const raced = after.dependents.find(
+    (it) =>
+      it.start <= after.runs.correctedAt && !it.isSuperseded && !shown.dependents.includes(it.key),
+  );
+  if (raced)
+    return `changed, but "${raced.node.name}" ran meanwhile, and may have used an old value`;
+  // The result of a repeated step may be unknown again.
   const uses = after.uses.filter((it) => it.kind !== "unknown");
-  const isRaced = dependentsOf(after.accepted).some((it) => !shown.dependents.includes(it));
-  if (isRaced) return "changed, but a step has used an old value at the same moment";
   return isAffected({ ...after, uses }) ? "changed, but still differs from the fixed model" : null;
 }
 

@@ -29,6 +29,8 @@ export class Uses {
   all: Use[] = [];
   /** The differing variables that a job could see when it was created. */
   private readonly seen = new Map<Visit, string[]>();
+  /** The elements whose jobs were open when a command changed a differing variable. */
+  private readonly open = new Set<Visit>();
 
   constructor(private readonly runs: Runs) {}
 
@@ -38,6 +40,25 @@ export class Uses {
 
   entered(visit: Visit): void {
     if (visit.node.actor !== "user") this.seen.set(visit, this.runs.differingFrom(visit));
+  }
+
+  /** A command is about to change a differing variable. */
+  editing({ scope, name }: Assignment): void {
+    const { runs } = this;
+    for (const it of this.seen.keys()) {
+      const isOpen = it.node.actor === "worker" && it.loop !== "body" && it.end > runs.at;
+      if (isOpen && runs.actual.owner(it, name) === scope) this.open.add(it);
+    }
+  }
+
+  /** Those of them that a worker has taken. The history does not tell whether before or after the command. */
+  async taken(): Promise<Visit[]> {
+    const taken: Visit[] = [];
+    for (const it of this.open) {
+      if (it.state === "completed" || (it.state === "active" && (await isHeld(it.key))))
+        taken.push(it);
+    }
+    return taken;
   }
 
   /** An element has set differing variables. */
