@@ -31,6 +31,8 @@ export interface Correction extends Unit {
   dependents: string[];
 }
 
+export const ENDED = "has ended";
+
 /** Without their keys, equal errors form one group. */
 export const withoutKeys = (message: string): string => message.replace(/\b\d{16,}\b/g, "…");
 
@@ -49,7 +51,7 @@ export async function replayUnit({ instance, passed }: Unit, fix: Fix): Promise<
     return "a process that it has called has no complete variable history";
   if (!trace.visits.some((it) => fix.isSubject(it.origin) || fix.isSubject(it)))
     return `has no recorded pass of "${fix.node.name}"`;
-  return trace.visits[0]?.state === "active" ? replay(trace, fix) : "has ended";
+  return trace.visits[0]?.state === "active" ? replay(trace, fix) : ENDED;
 }
 
 /** Nothing if the fix does not affect it. */
@@ -92,6 +94,7 @@ async function planRestart({ instance, passed }: Unit, fix: Fix): Promise<Plan |
       ancestorKey: elementInstanceScopeKey ?? processInstanceKey,
       terminate: [{ elementInstanceKey }],
     },
+    isRestart: true,
     repeated: [],
     canceled: [{ name: node.name, text: cancellationOf(node) }],
     kept: [],

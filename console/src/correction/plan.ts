@@ -38,6 +38,8 @@ export interface Plan {
   /** The innermost scopes first. */
   writes: Write[];
   rerun?: Rerun;
+  /** It only restarts an active task, without a replay. */
+  isRestart?: true;
   repeated: Effect[];
   canceled: Effect[];
   /** The steps that have met an old value, and stay as they are. */

@@ -5,7 +5,7 @@
 import { call, post, Raw, Refusal } from "../api/client.ts";
 import { object } from "../json.ts";
 import { doWithOne } from "../operations/actions.ts";
-import { type Correction, examine, replayUnit, withoutKeys } from "./examine.ts";
+import { type Correction, ENDED, examine, replayUnit, withoutKeys } from "./examine.ts";
 import type { Fix } from "./fix.ts";
 import { isAffected, type Plan, type Policy, type Write } from "./plan.ts";
 import { forEach } from "./pool.ts";
@@ -71,9 +71,11 @@ async function correct(shown: Correction, fix: Fix, policy: Policy): Promise<str
 
 async function verify(shown: Correction, plan: Plan, fix: Fix): Promise<string | null> {
   const after = await replayUnit(shown, fix);
-  // A modification is atomic, and may let the instance end.
-  if (typeof after === "string")
-    return plan.rerun ? null : `changed, but could not be checked: ${after}`;
+  if (typeof after === "string") {
+    // A modification is atomic. It may let the instance end, and a plain restart needs no history.
+    const isDone = plan.rerun && (after === ENDED || plan.isRestart);
+    return isDone ? null : `changed, but could not be checked: ${after}`;
+  }
   const raced = after.dependents.find(
     (it) =>
       it.start <= after.runs.correctedAt && !it.isSuperseded && !shown.dependents.includes(it.key),
