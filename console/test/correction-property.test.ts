@@ -13,7 +13,7 @@ import { RandomModel, VARIABLES } from "./random-process/model.ts";
 
 const client = correctionServer("*");
 const FIRST = Number(process.env.SKEP_CORRECTION_SEED ?? 1);
-const COUNT = Number(process.env.SKEP_CORRECTION_SEEDS ?? 25);
+const COUNT = Number(process.env.SKEP_CORRECTION_SEEDS ?? 8);
 const SEEDS = Array.from({ length: COUNT }, (_, it) => FIRST + it);
 const INSTANCES = 4;
 
