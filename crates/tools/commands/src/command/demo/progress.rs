@@ -74,7 +74,8 @@ pub(super) fn console(
 ) -> Result<(), Failure> {
     print(&format!(
         "\nConsole: {}\n  \
-         {orders} more orders are waiting there, {stopped} of them with an incident to resolve.",
+         {orders} more orders are waiting there, {stopped} of them with an incident to resolve.\n  \
+         Tasks has refunds to review.",
         console_url(addresses, "")
     ))
 }

@@ -1,7 +1,7 @@
-//! Orders that stay blocked after the demo, for users to inspect and repair in the console.
+//! Orders that stay blocked after the demo, and refunds that wait for a review, for users to work on in the console.
 
 use serde_json::json;
-use skep_client::proto::CreateProcessInstanceRequest;
+use skep_client::proto::{CreateProcessInstanceRequest, DeployResourceRequest};
 use skep_client::{Client, Options};
 
 use super::orders::{Fault, Workers};
@@ -26,7 +26,30 @@ pub(super) async fn start(address: &str) -> Result<Workers, Failure> {
             .with_variables(variables);
         client.create_process_instance(order).await?;
     }
+    request_refunds(&client).await?;
     Ok(workers)
+}
+
+/// The customer, the amount and the reason of each refund.
+const REFUNDS: [(&str, f64, &str); 3] = [
+    ("Customer 1042", 49.9, "Arrived damaged"),
+    ("Customer 2317", 84.0, "Wrong size"),
+    ("Customer 3580", 119.5, "Ordered twice"),
+];
+
+/// Each waits at a user task with a form.
+async fn request_refunds(client: &Client) -> Result<(), Failure> {
+    let deployment = DeployResourceRequest::default()
+        .with_resource("refund.form", include_str!("../../../../../../models/refund/refund.form"))
+        .with_resource("refund.bpmn", include_str!("../../../../../../models/refund/refund.bpmn"));
+    client.deploy_resource(deployment).await?;
+    for (number, (customer, amount, reason)) in (4_701..).zip(REFUNDS) {
+        let refund = CreateProcessInstanceRequest::latest("refund")
+            .with_business_id(format!("refund-{number}"))
+            .with_variables(json!({"customer": customer, "amount": amount, "reason": reason}));
+        client.create_process_instance(refund).await?;
+    }
+    Ok(())
 }
 
 /// An order number that triggers none of the load's special cases.
