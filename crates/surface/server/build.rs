@@ -14,8 +14,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
-/// The oldest Node that Vite runs on.
-const NODE_MIN: (u32, u32) = (20, 19);
+/// The version of Node that `console/package.json` requires.
+const NODE_MIN: (u32, u32) = (26, 0);
 
 /// The inputs of the build, in `console/`.
 const SOURCES: [&str; 9] = [
