@@ -20,7 +20,9 @@ const LANGUAGES: [Language; 7] = [
     (feel_oracle::DRIVER, "javac -Xlint:all", |_| Ok(())),
     (workers::PYTHON, "ruff, mypy", python),
     (workers::NODE, "tsc, biome", typescript),
-    (launchers::JAVA, "javac -Xlint:all", |_| Ok(())),
+    (launchers::JAVA, "javac -Xlint:all, JUnit", |places| {
+        run_quietly(&mut toolchains::maven(places, "test"))
+    }),
     (launchers::NODE, "tsc", |_| Ok(())),
     (workers::GO, "go vet, gofmt", go),
 ];

@@ -34,7 +34,7 @@ fn remember(recipe: &Path, made: &Path) -> Outcome {
         .map_err(shell::cannot("write to", made))
 }
 
-pub(super) fn maven(places: &Places, goal: &str) -> Command {
+pub(crate) fn maven(places: &Places, goal: &str) -> Command {
     let mut command = Command::new("mvn");
     command
         .args(["-q", "-B", "-f"])

@@ -193,6 +193,7 @@ impl Step {
                 Path("packages"),
                 Path("examples/testing"),
                 Path("docs/testing.md"),
+                Path("docs/operating/exporters.md"),
             ],
             Self::Libraries => &[
                 Tests("skep-feel"),

@@ -21,7 +21,13 @@ pub(crate) fn make(
     launcher::stage_native(contents, archives, &resources.join("skep/junit/native"))?;
 
     let mut maven = Command::new("mvn");
-    maven.args(["-q", "-B", &format!("-Dproject.build.outputTimestamp={epoch}"), "package"]);
+    maven.args([
+        "-q",
+        "-B",
+        "-DskipTests",
+        &format!("-Dproject.build.outputTimestamp={epoch}"),
+        "package",
+    ]);
     if let Some(group) = group {
         add_central_metadata(&pom, group)?;
         maven.args(["source:jar-no-fork", "javadoc:jar"]);
