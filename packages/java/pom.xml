@@ -6,7 +6,7 @@
   <artifactId>skep-bpmn</artifactId>
   <version>0.0.0</version>
   <name>Skep</name>
-  <description>The Skep BPMN engine and its JUnit extension</description>
+  <description>The Skep BPMN engine, its JUnit extension and its exporter host</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -20,6 +20,33 @@
     <!-- Set by `cargo xtask lint`, which keeps build output out of the sources. -->
     <compat.directory>${project.basedir}/target</compat.directory>
   </properties>
+
+  <!-- Without these, the provided dependencies would give the exporter host mixed versions. -->
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>2.23.0</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.micrometer</groupId>
+        <artifactId>micrometer-bom</artifactId>
+        <version>1.18.1</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.slf4j</groupId>
+        <artifactId>slf4j-bom</artifactId>
+        <version>2.0.20</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <!-- The user's project chooses the versions, and needs neither Camunda Process Test nor Spring. -->
   <dependencies>
@@ -47,6 +74,57 @@
       <version>7.1.1</version>
       <scope>provided</scope>
     </dependency>
+
+    <!-- The exporter host. Its users copy these with `dependency:copy-dependencies`. -->
+    <dependency>
+      <groupId>io.camunda</groupId>
+      <artifactId>zeebe-exporter-api</artifactId>
+      <version>8.10.0</version>
+      <optional>true</optional>
+      <exclusions>
+        <!-- Not under an open-source licence. -->
+        <exclusion>
+          <groupId>io.camunda</groupId>
+          <artifactId>camunda-security-protocol</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <!-- The protocol's classes have these annotations, and javac warns if it cannot find them. -->
+    <dependency>
+      <groupId>org.immutables</groupId>
+      <artifactId>value-annotations</artifactId>
+      <version>2.12.2</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.immutables</groupId>
+      <artifactId>annotate</artifactId>
+      <version>2.12.2</version>
+      <scope>provided</scope>
+    </dependency>
+    <!-- Jackson 2, because exporters have its annotations, and expect it on the class path. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <artifactId>jackson-dataformat-yaml</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.datatype</groupId>
+      <artifactId>jackson-datatype-jsr310</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.logging.log4j</groupId>
+      <artifactId>log4j-slf4j2-impl</artifactId>
+      <version>2.26.1</version>
+      <scope>runtime</scope>
+      <optional>true</optional>
+    </dependency>
   </dependencies>
 
   <build>
@@ -61,6 +139,13 @@
             <arg>-Xlint:all</arg>
             <arg>-Werror</arg>
           </compilerArgs>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <version>3.6.1</version>
+        <configuration>
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
         </configuration>
       </plugin>
       <plugin>

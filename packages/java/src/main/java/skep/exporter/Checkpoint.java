@@ -1,0 +1,7 @@
+package skep.exporter;
+
+/** The position up to which the cluster may drop its log, and the exporter's metadata or null. */
+record Checkpoint(long position, byte[] metadata) {
+  /** Starts after the position that the cluster has stored. */
+  static final Checkpoint NONE = new Checkpoint(0, null);
+}

@@ -1,0 +1,124 @@
+package skep.exporter;
+
+import io.camunda.zeebe.exporter.api.Exporter;
+import io.camunda.zeebe.exporter.api.ExporterException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Feeds one partition's records to its exporter, until it is interrupted.
+ *
+ * <p>A pull acknowledges all earlier records, so the next batch waits until the exporter has
+ * acknowledged the current one.
+ */
+final class PartitionWorker implements Runnable {
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionWorker.class);
+  private static final Duration STALL_WARNING_INTERVAL = Duration.ofMinutes(1);
+
+  private final int partition;
+  private final HostConfig config;
+  private final ManagementClient client;
+  private final Supplier<Exporter> exporters;
+  private final CheckpointFile file;
+  private boolean hasPulled;
+
+  PartitionWorker(
+      int partition, HostConfig config, ManagementClient client, Supplier<Exporter> exporters) {
+    this.partition = partition;
+    this.config = config;
+    this.client = client;
+    this.exporters = exporters;
+    file = new CheckpointFile(config.dataDir(), config.id(), partition);
+  }
+
+  @Override
+  public void run() {
+    var positions = new Positions(file.read());
+    var backoff = new Backoff("The exporter of partition " + partition + " is not open");
+    try {
+      while (true) {
+        try (var exporter = new ExporterInstance(partition, config, positions)) {
+          exporter.open(exporters);
+          LOG.info("Opened the exporter of partition {}", partition);
+          feed(exporter, positions);
+        } catch (ExporterInstance.Failure error) {
+          backoff.pause(error.getCause());
+          positions = new Positions(positions.checkpoint());
+        }
+      }
+    } catch (InterruptedException _) {
+      // The host stops.
+    } finally {
+      acknowledge(positions.checkpoint());
+    }
+  }
+
+  /** Ends only with an exception. */
+  private void feed(ExporterInstance exporter, Positions positions)
+      throws InterruptedException, ExporterInstance.Failure {
+    while (true) {
+      var checkpoint = positions.checkpoint();
+      file.write(checkpoint);
+      for (var line : pull(checkpoint.position())) {
+        export(exporter, PulledRecord.parse(line));
+      }
+      while (!positions.awaitAcknowledgement(STALL_WARNING_INTERVAL)) {
+        LOG.warn(
+            "Partition {} waits for the exporter to acknowledge its last record. Check its sink,"
+                + " make it flush on a timer, and filter out the records that it ignores",
+            partition);
+      }
+    }
+  }
+
+  private List<String> pull(long after) throws InterruptedException {
+    var backoff = new Backoff("Cannot pull partition " + partition);
+    while (true) {
+      try {
+        var lines = client.pull(partition, after);
+        hasPulled = true;
+        return lines;
+      } catch (IOException error) {
+        if (error instanceof RejectedException && !hasPulled) {
+          throw new HostException(error.getMessage());
+        }
+        backoff.pause(error);
+      }
+    }
+  }
+
+  private void export(ExporterInstance exporter, PulledRecord record)
+      throws InterruptedException, ExporterInstance.Failure {
+    var backoff = new Backoff("Cannot export " + record.position() + " of partition " + partition);
+    while (true) {
+      try {
+        exporter.export(record);
+        return;
+      } catch (ExporterInstance.Failure error) {
+        if (error.getCause() instanceof ExporterException it
+            && it.getCompensation() == ExporterException.Compensation.REOPEN) {
+          throw error;
+        }
+        backoff.pause(error.getCause());
+      }
+    }
+  }
+
+  /** Spares the next host the duplicates. */
+  private void acknowledge(Checkpoint checkpoint) {
+    // An interrupt may be pending from the time that the exporter took to close.
+    Thread.interrupted();
+    file.write(checkpoint);
+    try {
+      if (hasPulled) {
+        client.acknowledge(partition, checkpoint.position());
+      }
+    } catch (IOException | InterruptedException error) {
+      LOG.warn("Partition {} may repeat its last records: {}", partition, error.getMessage());
+    }
+  }
+}
