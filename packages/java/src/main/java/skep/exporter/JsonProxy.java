@@ -1,6 +1,7 @@
 package skep.exporter;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -108,6 +109,8 @@ record JsonProxy(Class<?> type, JsonNode json, Supplier<String> text) implements
       return intent(json).orElseGet(() -> substitute(field, value, Intent.UNKNOWN));
     } else if (raw.isEnum()) {
       return enumValue(raw, value, field);
+    } else if (target.isContainerType() && !target.isArrayType() && value.isTextual()) {
+      return convert(parse(value.asText(), field), target, field);
     } else if (target.isCollectionLikeType() && value.isArray()) {
       var items = collection(raw);
       value.forEach(item -> items.add(convert(item, target.getContentType(), field)));
@@ -121,6 +124,15 @@ record JsonProxy(Class<?> type, JsonNode json, Supplier<String> text) implements
       return JSON.convertValue(value, target);
     } catch (IllegalArgumentException error) {
       throw unreadable(field + " is not a " + target.toCanonical(), error);
+    }
+  }
+
+  /** Skep exports some lists and maps as JSON text. */
+  private static JsonNode parse(String text, String field) {
+    try {
+      return JSON.readTree(text);
+    } catch (JsonProcessingException error) {
+      throw unreadable(field + " is not JSON", error);
     }
   }
 

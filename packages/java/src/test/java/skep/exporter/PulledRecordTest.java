@@ -10,6 +10,7 @@ import io.camunda.zeebe.protocol.record.Record;
 import io.camunda.zeebe.protocol.record.ValueTypeMapping;
 import io.camunda.zeebe.protocol.record.intent.JobIntent;
 import io.camunda.zeebe.protocol.record.value.BpmnElementType;
+import io.camunda.zeebe.protocol.record.value.ClusterVariableRecordValue;
 import io.camunda.zeebe.protocol.record.value.DeploymentRecordValue;
 import io.camunda.zeebe.protocol.record.value.JobRecordValue;
 import io.camunda.zeebe.protocol.record.value.ProcessInstanceRecordValue;
@@ -50,6 +51,13 @@ final class PulledRecordTest {
     var line = line("DEPLOYMENT", "CREATED", "{'resources':[{'resource':'AQI='}]}");
     var deployment = (DeploymentRecordValue) decode(line).getValue();
     assertArrayEquals(new byte[] {1, 2}, deployment.getResources().getFirst().getResource());
+  }
+
+  @Test
+  void readsAMapFromJsonText() {
+    var line = line("CLUSTER_VARIABLE", "CREATED", "{'metadata':'{\\'a\\':1}'}");
+    var variable = (ClusterVariableRecordValue) decode(line).getValue();
+    assertEquals(Map.of("a", 1), variable.getMetadata());
   }
 
   @Test
