@@ -4,15 +4,12 @@ A project's `skep` is the installed command, and `test` is its test runner. `han
 that prints `runner=PID` and never ends.
 """
 
-import os
 import signal
 import socket
 import sys
 
 import pytest
-from project import Project, package
-
-MAVEN = ["mvn", "-B", "-ntp", f"-Dmaven.repo.local={os.environ['MAVEN_REPOSITORY']}"]
+from project import MAVEN, Project, package
 
 
 def pytest_configure():

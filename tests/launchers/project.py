@@ -10,6 +10,7 @@ from pathlib import Path
 import psutil
 
 ROOT = Path(__file__).parents[2]
+MAVEN = ["mvn", "-B", "-ntp", f"-Dmaven.repo.local={os.environ['MAVEN_REPOSITORY']}"]
 # For one command, including its downloads.
 TIMEOUT_SECONDS = 600
 
