@@ -46,10 +46,10 @@ def last_record(key):
 
 
 class Sink:
-    """The items of the ring buffer."""
+    """The records that a process prints, such as the items of the ring buffer."""
 
-    def __init__(self, process):
-        self.port = int(read_until(process.stdout, "port=").removeprefix("port="))
+    def __init__(self, process, port=None):
+        self.port = port
         self.lines, self.changed = [], threading.Condition()
         threading.Thread(target=self.read, args=[process.stdout], daemon=True).start()
 
@@ -82,7 +82,7 @@ class Sink:
 @pytest.fixture
 def sink(host):
     with host.start("java", "-cp", JAR, "Sink.java") as process:
-        yield Sink(process)
+        yield Sink(process, int(read_until(process.stdout, "port=").removeprefix("port=")))
 
 
 def configure(host, brokers, port, args=None, **settings):
@@ -220,6 +220,40 @@ def test_java_exporter_misses_nothing_across_faults(host, sink, cluster):
         # A dictionary keeps the order of the first deliveries.
         unique = {it["position"]: it for it in exported if it["partitionId"] == partition}
         assert list(unique.values()) == expected
+
+
+def test_java_exporter_that_flushes_by_count_survives_sigkill(host, cluster):
+    host.run("javac", "-cp", "lib/*", "BatchExporter.java")
+    host.run("jar", "cf", "batch.jar", "BatchExporter.class")
+
+    @contextmanager
+    def exporting(size):
+        settings = {"class-name": "BatchExporter", "jar-path": "batch.jar"}
+        configure(host, cluster.brokers, None, {"size": size}, **settings)
+        with host.start("sh", "-c", f"exec {host.command}") as process:
+            yield Sink(process)
+
+    def flushed(sink):
+        return [it["position"] for it in sink.records() if it["partitionId"] == 1]
+
+    def create(sink):
+        keys = cluster.create(1)
+        sink.wait_for_instances(keys)
+        return keys
+
+    # Each round is a later pull, so a flush needs read-ahead.
+    with exporting(size=100) as killed:
+        while not flushed(killed):
+            create(killed)
+        # The second round proves that the host has pulled past the unacknowledged first one.
+        keys = create(killed) + create(killed)
+    with exporting(size=1) as restarted:
+        restarted.wait_for_instances(keys)
+
+    last_key = max(it for it in keys if it >> PARTITION_SHIFT == 1)
+    expected = [it["position"] for it in cluster.ledger(1, last_key)]
+    assert flushed(killed) == expected[:100]
+    assert list(dict.fromkeys(flushed(killed) + flushed(restarted)))[: len(expected)] == expected
 
 
 def test_java_exporter_reads_typed_records_with_tls_and_a_password(host, sink):

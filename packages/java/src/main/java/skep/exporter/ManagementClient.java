@@ -14,7 +14,6 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Requests to the brokers' management ports. Each goes round the brokers until one serves it. */
 final class ManagementClient {
-  private static final Duration LONG_POLL = Duration.ofSeconds(10);
   private static final int ANY_PARTITION = 0;
 
   private final List<URI> brokers;
@@ -37,19 +36,20 @@ final class ManagementClient {
     return exporters.findValues("partitionId").stream().mapToInt(it -> it.asInt()).max().orElse(0);
   }
 
-  /** Acknowledges the records up to the position, and returns the next ones. */
-  List<String> pull(int partition, long after) throws IOException, InterruptedException {
-    return records(partition, after, LONG_POLL).lines().toList();
+  /**
+   * Acknowledges the records up to {@code after}, and returns those after {@code readAfter}. A
+   * broker without read-ahead returns those after {@code after}.
+   */
+  List<String> pull(int partition, long after, long readAfter, Duration wait)
+      throws IOException, InterruptedException {
+    var path =
+        "records?partition=" + partition + "&after=" + after + "&readAfter=" + readAfter
+            + "&waitMs=" + wait.toMillis() + "&exporter=" + URLEncoder.encode(exporter, UTF_8);
+    return get(partition, path).lines().toList();
   }
 
   void acknowledge(int partition, long position) throws IOException, InterruptedException {
-    records(partition, position, Duration.ZERO);
-  }
-
-  private String records(int partition, long after, Duration wait)
-      throws IOException, InterruptedException {
-    var query = "partition=" + partition + "&after=" + after + "&waitMs=" + wait.toMillis();
-    return get(partition, "records?" + query + "&exporter=" + URLEncoder.encode(exporter, UTF_8));
+    pull(partition, position, position, Duration.ZERO);
   }
 
   private String get(int partition, String path) throws IOException, InterruptedException {

@@ -12,11 +12,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Feeds one partition's records to its exporter, until it is interrupted.
  *
- * <p>A pull acknowledges all earlier records, so the next batch waits until the exporter has
- * acknowledged the current one.
+ * <p>It reads ahead of the exporter's acknowledgements, as far as the broker allows.
  */
 final class PartitionWorker implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionWorker.class);
+  private static final Duration LONG_POLL = Duration.ofSeconds(10);
+  /** While records are unacknowledged, because only the next pull forwards an acknowledgement. */
+  private static final Duration SHORT_POLL = Duration.ofSeconds(1);
   private static final Duration STALL_WARNING_INTERVAL = Duration.ofMinutes(1);
 
   private final int partition;
@@ -63,23 +65,33 @@ final class PartitionWorker implements Runnable {
     while (true) {
       var checkpoint = positions.checkpoint();
       file.write(checkpoint);
-      for (var line : pull(checkpoint.position())) {
-        export(exporter, PulledRecord.parse(line));
+      var readAfter = positions.passed();
+      var lines = pull(checkpoint.position(), readAfter);
+      for (var line : lines) {
+        var record = PulledRecord.parse(line);
+        if (record.position() > readAfter) {
+          export(exporter, record);
+        }
       }
-      while (!positions.awaitAcknowledgement(STALL_WARNING_INTERVAL)) {
+      if (!lines.isEmpty() && positions.passed() == readAfter) {
+        // A broker without read-ahead repeats these records until they are acknowledged.
+        positions.awaitAcknowledgement(STALL_WARNING_INTERVAL);
+      }
+      if (positions.takeStall(STALL_WARNING_INTERVAL)) {
         LOG.warn(
-            "Partition {} waits for the exporter to acknowledge its last record. Check its sink,"
-                + " make it flush on a timer, and filter out the records that it ignores",
+            "The exporter of partition {} has left records unacknowledged for a minute, so the"
+                + " cluster retains its log. Check its sink, or make it flush on a timer",
             partition);
       }
     }
   }
 
-  private List<String> pull(long after) throws InterruptedException {
+  private List<String> pull(long after, long readAfter) throws InterruptedException {
+    var wait = after < readAfter ? SHORT_POLL : LONG_POLL;
     var backoff = new Backoff("Cannot pull partition " + partition);
     while (true) {
       try {
-        var lines = client.pull(partition, after);
+        var lines = client.pull(partition, after, readAfter, wait);
         hasPulled = true;
         return lines;
       } catch (IOException error) {

@@ -12,6 +12,10 @@ final class Positions {
   private long exported;
   /** The highest position that the exporter has acknowledged. */
   private long acknowledged;
+  /** The last record passed while none was unacknowledged. The checkpoint stays at or above it. */
+  private long settled;
+  /** The {@code nanoTime} since which the exporter has owed an acknowledgement and made none. */
+  private long waitingSince;
   private byte[] metadata;
 
   Positions(Checkpoint start) {
@@ -20,6 +24,10 @@ final class Positions {
   }
 
   synchronized void exporting(long position) {
+    if (acknowledged >= exported) {
+      settled = passed;
+      waitingSince = System.nanoTime();
+    }
     exported = position;
   }
 
@@ -27,8 +35,15 @@ final class Positions {
     passed = position;
   }
 
+  synchronized long passed() {
+    return passed;
+  }
+
   /** Ignores an outdated position. Null keeps the earlier metadata. */
   synchronized void acknowledge(long position, byte[] metadata) {
+    if (position > acknowledged) {
+      waitingSince = System.nanoTime();
+    }
     if (position >= acknowledged) {
       acknowledged = position;
       this.metadata = metadata == null ? this.metadata : metadata.clone();
@@ -43,15 +58,24 @@ final class Positions {
 
   /** Filtered records count once all before them are acknowledged; future records never do. */
   synchronized Checkpoint checkpoint() {
-    return new Checkpoint(acknowledged >= exported ? passed : acknowledged, metadata);
+    var position = acknowledged >= exported ? passed : Math.max(settled, acknowledged);
+    return new Checkpoint(position, metadata);
   }
 
-  /** Returns whether the exporter has acknowledged all its records within the timeout. */
-  synchronized boolean awaitAcknowledgement(Duration timeout) throws InterruptedException {
+  /** True once for each interval in which the exporter has acknowledged none of its records. */
+  synchronized boolean takeStall(Duration interval) {
+    if (acknowledged >= exported || System.nanoTime() - waitingSince < interval.toNanos()) {
+      return false;
+    }
+    waitingSince = System.nanoTime();
+    return true;
+  }
+
+  /** Waits until the exporter has acknowledged all its records, or for the timeout. */
+  synchronized void awaitAcknowledgement(Duration timeout) throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();
     while (acknowledged < exported && deadline - System.nanoTime() > 0) {
       NANOSECONDS.timedWait(this, deadline - System.nanoTime());
     }
-    return acknowledged >= exported;
   }
 }

@@ -18,18 +18,22 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A management port with one partition and one batch, and an OAuth token endpoint. */
+/** A management port with one partition, and an OAuth token endpoint. */
 final class FakeBroker implements AutoCloseable {
   /** The {@code after} of each pull. */
   final BlockingQueue<Long> pulls = new LinkedBlockingQueue<>();
+  /** Each pull without its partition and exporter. */
+  final BlockingQueue<String> queries = new LinkedBlockingQueue<>();
   final List<String> tokenRequests = new CopyOnWriteArrayList<>();
   volatile int status = 200;
+  volatile int batchSize = Integer.MAX_VALUE;
+  volatile boolean readsAhead;
   volatile String requiredAuthorization;
 
   private final HttpServer server;
   private final String[] valueTypes;
 
-  /** The batch has a CREATED event of each value type, from position 1. */
+  /** The log has a CREATED event of each value type, from position 1. */
   FakeBroker(String... valueTypes) throws IOException {
     this.valueTypes = valueTypes;
     server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
@@ -57,9 +61,11 @@ final class FakeBroker implements AutoCloseable {
             .collect(toMap(it -> it[0], it -> it[1]));
     var after = Integer.parseInt(query.get("after"));
     pulls.add((long) after);
-    // A long poll without records is never answered.
-    if (after < valueTypes.length || query.get("waitMs").equals("0")) {
-      var lines = IntStream.range(after, valueTypes.length).mapToObj(this::line);
+    queries.add(exchange.getRequestURI().getQuery().replaceAll("partition=1&|&exporter=.*", ""));
+    var start = readsAhead ? Integer.parseInt(query.get("readAfter")) : after;
+    // Without records, a short poll ends at once, and a long one never.
+    if (start < valueTypes.length || Integer.parseInt(query.get("waitMs")) <= 1000) {
+      var lines = IntStream.range(start, valueTypes.length).limit(batchSize).mapToObj(this::line);
       respond(exchange, 200, lines.collect(joining()));
     }
   }

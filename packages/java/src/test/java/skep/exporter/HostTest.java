@@ -61,11 +61,48 @@ final class HostTest {
   }
 
   @Test
-  void acknowledgesOnlyWhatTheExporterHas() throws Exception {
+  void readsAheadOfTheAcknowledgements() throws Exception {
+    broker = new FakeBroker("JOB", "TIMER", "JOB", "JOB");
+    broker.readsAhead = true;
+    broker.batchSize = 2;
+    start((_, _) -> {});
+    assertNext(
+        broker.queries,
+        "after=0&readAfter=0&waitMs=10000",
+        "after=0&readAfter=2&waitMs=1000",
+        "after=0&readAfter=4&waitMs=1000");
+    ACKNOWLEDGE.accept(controller, 3L);
+    assertEquals("after=3&readAfter=4&waitMs=1000", nextQueryWithout("after=0&"));
+    ACKNOWLEDGE.accept(controller, 4L);
+    assertEquals("after=4&readAfter=4&waitMs=10000", nextQueryWithout("after=3&"));
+    assertNext(calls, "configure", "open", "export 1", "export 3", "export 4");
+  }
+
+  @Test
+  void keepsFilteredRecordsAcknowledged() throws Exception {
+    broker = new FakeBroker("TIMER", "JOB");
+    broker.readsAhead = true;
+    broker.batchSize = 1;
+    start((_, _) -> {});
+    assertNext(broker.pulls, 0L, 1L, 1L);
+  }
+
+  @Test
+  void waitsForTheExporterIfTheBrokerHasNoReadAhead() throws Exception {
     start((it, _) -> ACKNOWLEDGE.accept(it, 1L), "JOB", "JOB", "TIMER", "JOB");
     assertNext(calls, "configure", "open", "export 1", "export 2", "export 4");
+    assertNext(broker.pulls, 0L, 1L);
+    ACKNOWLEDGE.accept(controller, 4L);
+    assertNext(broker.pulls, 4L);
+    assertEquals(List.of(), List.copyOf(calls));
+  }
+
+  @Test
+  void acknowledgesOnlyWhatTheExporterHas() throws Exception {
+    start((it, _) -> ACKNOWLEDGE.accept(it, 1L), "JOB", "JOB", "TIMER", "JOB");
+    assertNext(broker.pulls, 0L, 1L);
     host.stop();
-    assertEquals(List.of(0L, 1L), List.copyOf(broker.pulls));
+    assertEquals(List.of(1L), List.copyOf(broker.pulls));
   }
 
   @Test
@@ -78,8 +115,9 @@ final class HostTest {
   void acknowledgesSkippedRecordsAfterALateFlush() throws Exception {
     start((_, _) -> {}, "TIMER", "JOB", "TIMER", "ONLY_IN_SKEP");
     assertNext(calls, "configure", "open", "export 2");
+    assertNext(broker.pulls, 0L, 1L);
     ACKNOWLEDGE.accept(controller, 2L);
-    assertNext(broker.pulls, 0L, 4L);
+    assertNext(broker.pulls, 4L);
     assertEquals(List.of(), List.copyOf(calls));
   }
 
@@ -142,6 +180,10 @@ final class HostTest {
 
   private void start(BiConsumer<Controller, Long> export, String... valueTypes) throws IOException {
     broker = new FakeBroker(valueTypes);
+    start(export);
+  }
+
+  private void start(BiConsumer<Controller, Long> export) {
     var config = new HostConfig(List.of(broker.url()), "test", "Probe", null, null, directory);
     var client = new ManagementClient(config.brokers(), config.id(), Map.of());
     host = new Host(config, client, () -> new Probe(export));
@@ -164,6 +206,14 @@ final class HostTest {
       found.add(queue.take());
     }
     assertEquals(List.of(expected), found);
+  }
+
+  private String nextQueryWithout(String prefix) throws InterruptedException {
+    var query = broker.queries.take();
+    while (query.startsWith(prefix)) {
+      query = broker.queries.take();
+    }
+    return query;
   }
 
   private void note(String call) {
