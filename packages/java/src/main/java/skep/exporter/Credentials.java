@@ -61,7 +61,12 @@ final class Credentials {
     renewal = Instant.MIN;
   }
 
-  private void keep(String header, Instant renewal) {
+  private void keep(String header, Instant renewal) throws RejectedException {
+    // The HTTP client would quote an invalid header in its exception.
+    if (!header.matches("\\p{Print}+")) {
+      throw new RejectedException(
+          "the token is not one line of ASCII; check SKEP_TOKEN or the identity provider");
+    }
     this.header = header;
     this.renewal = renewal;
   }

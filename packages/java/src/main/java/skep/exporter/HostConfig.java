@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
@@ -63,10 +64,20 @@ record HostConfig(
     } catch (ValueInstantiationException error) {
       throw new HostException(file + ": " + error.getCause().getMessage());
     } catch (JsonProcessingException error) {
-      throw new HostException(file + " is invalid: " + error.getMessage());
+      throw new HostException(file + " is invalid: " + remedy(error));
     } catch (IOException error) {
       throw new HostException("cannot read the configuration file: " + error);
     }
+  }
+
+  /** Omits the parser's message, which quotes the file and thereby its secrets. */
+  private static String remedy(JsonProcessingException error) {
+    if (error instanceof JsonMappingException it && !it.getPath().isEmpty()) {
+      return "correct the value of `" + it.getPath().getFirst().getFieldName() + "`";
+    }
+    var location = error.getLocation();
+    var place = location == null ? "" : " near line " + location.getLineNr();
+    return "correct the YAML syntax or the duplicate key" + place;
   }
 
   /** Replaces {@code ${NAME}} and {@code ${NAME:default}} in all strings. */

@@ -47,7 +47,8 @@ final class Http {
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
-    var server = request.uri().getScheme() + "://" + request.uri().getAuthority();
+    var hostAndPort = request.uri().getRawAuthority().replaceFirst(".*@", "");
+    var server = request.uri().getScheme() + "://" + hostAndPort;
     var response = client.sendAsync(request, BodyHandlers.ofString());
     try {
       return response.get(TIMEOUT_S, SECONDS);

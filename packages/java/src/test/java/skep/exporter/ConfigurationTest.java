@@ -64,6 +64,14 @@ final class ConfigurationTest {
   }
 
   @Test
+  void errorsQuoteNoSecret() {
+    assertHidesSecret("near line 5", () -> read(VALID + "args:\n  password: hunter2: x"));
+    assertHidesSecret("`brokers`", () -> read(VALID.replace("//", "//ada:hunter2 @")));
+    assertHidesSecret("`args`", () -> read(VALID + "args: hunter2"));
+    assertHidesSecret("SKEP_TOKEN", new Credentials(Map.of("SKEP_TOKEN", "hunter2\nx"))::header);
+  }
+
+  @Test
   void rejectsAWrongJarOrClass() throws IOException {
     var text = Files.writeString(directory.resolve("text.jar"), "no jar");
     assertFails("check `jar-path`", () -> ExporterJar.load(directory.resolve("none.jar"), "A"));
@@ -83,6 +91,11 @@ final class ConfigurationTest {
   private HostConfig read(String yaml) throws IOException {
     var file = Files.writeString(directory.resolve("host.yaml"), yaml);
     return HostConfig.read(file, Map.of("SINK", "$ink"));
+  }
+
+  private static void assertHidesSecret(String expected, Executable action) {
+    var message = assertThrows(Exception.class, action).getMessage();
+    assertTrue(message.contains(expected) && !message.contains("hunter2"), message);
   }
 
   private static void assertFails(String expected, Executable action) {
