@@ -43,7 +43,8 @@ final class ManagementClient {
   List<String> pull(int partition, long after, long readAfter, Duration wait)
       throws IOException, InterruptedException {
     var path =
-        "records?partition=" + partition + "&after=" + after + "&readAfter=" + readAfter
+        "records?partition=" + partition + "&after=" + after
+            + (readAfter > after ? "&readAfter=" + readAfter : "")
             + "&waitMs=" + wait.toMillis() + "&exporter=" + URLEncoder.encode(exporter, UTF_8);
     return get(partition, path).lines().toList();
   }
@@ -86,6 +87,10 @@ final class ManagementClient {
       credentials.invalidate();
     }
     var detail = Http.json(response).path("detail").asText("no details");
+    // Releases up to 0.1.4 reject the parameter.
+    if (path.contains("&readAfter=") && detail.contains("unknown field `readAfter`")) {
+      return get(broker, path.replaceFirst("&readAfter=\\d+", ""));
+    }
     var problem = broker + " returned " + status + ": " + detail;
     throw Http.isTransient(status)
         ? new IOException(problem)

@@ -59,10 +59,14 @@ final class FakeBroker implements AutoCloseable {
         Stream.of(exchange.getRequestURI().getQuery().split("&"))
             .map(it -> it.split("="))
             .collect(toMap(it -> it[0], it -> it[1]));
+    if (!readsAhead && query.containsKey("readAfter")) {
+      respond(exchange, 400, "{\"detail\": \"readAfter: unknown field `readAfter`\"}");
+      return;
+    }
     var after = Integer.parseInt(query.get("after"));
     pulls.add((long) after);
     queries.add(exchange.getRequestURI().getQuery().replaceAll("partition=1&|&exporter=.*", ""));
-    var start = readsAhead ? Integer.parseInt(query.get("readAfter")) : after;
+    var start = Integer.parseInt(query.getOrDefault("readAfter", query.get("after")));
     // Without records, a short poll ends at once, and a long one never.
     if (start < valueTypes.length || Integer.parseInt(query.get("waitMs")) <= 1000) {
       var lines = IntStream.range(start, valueTypes.length).limit(batchSize).mapToObj(this::line);

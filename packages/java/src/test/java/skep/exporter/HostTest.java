@@ -68,13 +68,13 @@ final class HostTest {
     start((_, _) -> {});
     assertNext(
         broker.queries,
-        "after=0&readAfter=0&waitMs=10000",
+        "after=0&waitMs=10000",
         "after=0&readAfter=2&waitMs=1000",
         "after=0&readAfter=4&waitMs=1000");
     ACKNOWLEDGE.accept(controller, 3L);
     assertEquals("after=3&readAfter=4&waitMs=1000", nextQueryWithout("after=0&"));
     ACKNOWLEDGE.accept(controller, 4L);
-    assertEquals("after=4&readAfter=4&waitMs=10000", nextQueryWithout("after=3&"));
+    assertEquals("after=4&waitMs=10000", nextQueryWithout("after=3&"));
     assertNext(calls, "configure", "open", "export 1", "export 3", "export 4");
   }
 
