@@ -69,7 +69,7 @@ final class ExporterInstance implements Controller, AutoCloseable {
             positions.exporting(pulled.position());
             exporter.export(record.get());
           }
-          positions.passed(pulled.position());
+          positions.passed(pulled.position(), pulled.timestamp());
         });
   }
 

@@ -27,6 +27,8 @@ final class PartitionWorker implements Runnable {
   private final Supplier<Exporter> exporters;
   private final CheckpointFile file;
   private boolean hasPulled;
+  /** Nothing is acknowledged until the stored checkpoint is known to skip no new record. */
+  private boolean isVerified;
 
   PartitionWorker(
       int partition, HostConfig config, ManagementClient client, Supplier<Exporter> exporters) {
@@ -46,7 +48,17 @@ final class PartitionWorker implements Runnable {
         try (var exporter = new ExporterInstance(partition, config, positions)) {
           exporter.open(exporters);
           LOG.info("Opened the exporter of partition {}", partition);
-          feed(exporter, positions);
+          isVerified = isVerified || canResume(positions.checkpoint());
+          if (isVerified) {
+            feed(exporter, positions);
+          } else {
+            LOG.warn(
+                "Cannot verify the stored position of partition {}, so its unacknowledged records"
+                    + " are exported again. If `data-dir` comes from another cluster, stop the host"
+                    + " and delete it, because the exporter still gets its metadata",
+                partition);
+            positions = new Positions(new Checkpoint(0, 0, positions.checkpoint().metadata()));
+          }
         } catch (ExporterInstance.Failure error) {
           backoff.pause(error.getCause());
           positions = new Positions(positions.checkpoint());
@@ -56,6 +68,34 @@ final class PartitionWorker implements Runnable {
       // The host stops.
     } finally {
       acknowledge(positions.checkpoint());
+    }
+  }
+
+  /**
+   * Whether the cluster has the checkpoint's record, or offers only later ones. The checkpoint may
+   * come from another cluster, so this reads without acknowledging.
+   */
+  private boolean canResume(Checkpoint checkpoint) throws InterruptedException {
+    if (checkpoint.position() == 0) {
+      return true;
+    }
+    var read = 0L;
+    while (true) {
+      var readAfter = read;
+      for (var line : pull(0, readAfter)) {
+        var record = PulledRecord.parse(line);
+        if (record.position() > checkpoint.position()) {
+          return read == 0;
+        }
+        if (record.position() == checkpoint.position()) {
+          return record.timestamp() == checkpoint.timestamp();
+        }
+        read = record.position();
+      }
+      if (read > 0 && read <= readAfter) {
+        // The log ends here, or the broker reads no further ahead.
+        return false;
+      }
     }
   }
 
@@ -126,7 +166,7 @@ final class PartitionWorker implements Runnable {
     Thread.interrupted();
     file.write(checkpoint);
     try {
-      if (hasPulled) {
+      if (hasPulled && isVerified) {
         client.acknowledge(partition, checkpoint.position());
       }
     } catch (IOException | InterruptedException error) {

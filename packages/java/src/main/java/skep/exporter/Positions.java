@@ -3,9 +3,12 @@ package skep.exporter;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import java.time.Duration;
+import java.util.TreeMap;
 
 /** The progress of one exporter instance, which may acknowledge from any thread. */
 final class Positions {
+  /** By position, the timestamps of the passed records from the checkpoint on. */
+  private final TreeMap<Long, Long> timestamps = new TreeMap<>();
   /** The last record that was exported or filtered out. */
   private long passed;
   /** The last record that was given to the exporter. */
@@ -21,6 +24,7 @@ final class Positions {
   Positions(Checkpoint start) {
     passed = exported = acknowledged = start.position();
     metadata = start.metadata();
+    timestamps.put(start.position(), start.timestamp());
   }
 
   synchronized void exporting(long position) {
@@ -31,8 +35,9 @@ final class Positions {
     exported = position;
   }
 
-  synchronized void passed(long position) {
+  synchronized void passed(long position, long timestamp) {
     passed = position;
+    timestamps.put(position, timestamp);
   }
 
   synchronized long passed() {
@@ -59,7 +64,10 @@ final class Positions {
   /** Filtered records count once all before them are acknowledged; future records never do. */
   synchronized Checkpoint checkpoint() {
     var position = acknowledged >= exported ? passed : Math.max(settled, acknowledged);
-    return new Checkpoint(position, metadata);
+    // The exporter may acknowledge a position between two records.
+    var record = timestamps.floorEntry(position);
+    timestamps.headMap(record.getKey()).clear();
+    return new Checkpoint(record.getKey(), record.getValue(), metadata);
   }
 
   /** True once for each interval in which the exporter has acknowledged none of its records. */

@@ -23,6 +23,10 @@ record PulledRecord(String line, JsonNode json) {
     return json.get("position").asLong();
   }
 
+  long timestamp() {
+    return json.path("timestamp").asLong();
+  }
+
   /** Empty for a value type or intent that only Skep has. */
   Optional<Record<?>> decode() {
     if (JsonProxy.intent(json).isEmpty()) {

@@ -28,6 +28,10 @@ final class FakeBroker implements AutoCloseable {
   volatile int status = 200;
   volatile int batchSize = Integer.MAX_VALUE;
   volatile boolean readsAhead;
+  /** The timestamp of the first record. Each later one is a millisecond younger. */
+  volatile long epoch = 1000;
+  /** The position up to which the log is gone. */
+  volatile int dropped;
   volatile String requiredAuthorization;
 
   private final HttpServer server;
@@ -66,7 +70,8 @@ final class FakeBroker implements AutoCloseable {
     var after = Integer.parseInt(query.get("after"));
     pulls.add((long) after);
     queries.add(exchange.getRequestURI().getQuery().replaceAll("partition=1&|&exporter=.*", ""));
-    var start = Integer.parseInt(query.getOrDefault("readAfter", query.get("after")));
+    var readAfter = Integer.parseInt(query.getOrDefault("readAfter", query.get("after")));
+    var start = Math.max(dropped, readAfter);
     // Without records, a short poll ends at once, and a long one never.
     if (start < valueTypes.length || Integer.parseInt(query.get("waitMs")) <= 1000) {
       var lines = IntStream.range(start, valueTypes.length).limit(batchSize).mapToObj(this::line);
@@ -76,9 +81,10 @@ final class FakeBroker implements AutoCloseable {
 
   private String line(int index) {
     return """
-        {"position":%d,"recordType":"EVENT","valueType":"%s","intent":"CREATED","value":{}}
+        {"position":%d,"timestamp":%d,"recordType":"EVENT",\
+        "valueType":"%s","intent":"CREATED","value":{}}
         """
-        .formatted(index + 1, valueTypes[index]);
+        .formatted(index + 1, epoch + index, valueTypes[index]);
   }
 
   private void token(HttpExchange exchange) throws IOException {

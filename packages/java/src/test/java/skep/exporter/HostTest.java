@@ -2,6 +2,7 @@ package skep.exporter;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.camunda.zeebe.exporter.api.Exporter;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -160,6 +162,52 @@ final class HostTest {
   }
 
   @Test
+  void repeatsNoRecordOfTheSameCluster() throws Exception {
+    storeCheckpointAt(3, "JOB", "JOB", "JOB", "JOB");
+    start(ACKNOWLEDGE);
+    assertNext(calls, "configure", "open", "export 4");
+    assertNext(broker.pulls, 0L, 0L, 0L, 3L, 4L);
+  }
+
+  @Test
+  void resumesIfTheClusterIsBeyondTheCheckpoint() throws Exception {
+    storeCheckpointAt(1, "JOB", "JOB");
+    broker.dropped = 1;
+    start(ACKNOWLEDGE);
+    assertNext(calls, "configure", "open", "export 2");
+  }
+
+  @Test
+  void skipsNoRecordOfAnotherCluster() throws Exception {
+    storeCheckpointAt(2, "JOB", "JOB", "JOB");
+    broker.epoch++;
+    assertExportsFromTheStart();
+  }
+
+  @Test
+  void skipsNoRecordIfTheLogEndsBeforeTheCheckpoint() throws Exception {
+    storeCheckpointAt(3, "JOB", "JOB");
+    assertExportsFromTheStart();
+  }
+
+  @Test
+  void skipsNoRecordIfTheBrokerCannotReadAheadToTheCheckpoint() throws Exception {
+    storeCheckpointAt(2, "JOB", "JOB");
+    broker.readsAhead = false;
+    assertExportsFromTheStart();
+  }
+
+  @Test
+  void doesNotAcknowledgeAnUnverifiedCheckpointAtShutdown() throws Exception {
+    storeCheckpointAt(1, "JOB");
+    broker.batchSize = 0;
+    start(ACKNOWLEDGE);
+    assertNext(broker.pulls, 0L, 0L, 0L);
+    assertTrue(host.stop());
+    assertFalse(broker.pulls.contains(1L));
+  }
+
+  @Test
   void failsOnDamagedMetadata() throws Exception {
     Files.writeString(directory.resolve("test-1.json"), "{}");
     start(ACKNOWLEDGE, "JOB");
@@ -188,6 +236,25 @@ final class HostTest {
     var client = new ManagementClient(config.brokers(), config.id(), Map.of());
     host = new Host(config, client, () -> new Probe(export));
     host.start();
+  }
+
+  /** Runs a host up to the position, and then replaces the broker with one that has this log. */
+  private void storeCheckpointAt(int position, String... valueTypes) throws Exception {
+    start(
+        (it, exported) -> it.updateLastExportedRecordPosition(exported, new byte[] {7}),
+        Collections.nCopies(position, "JOB").toArray(String[]::new));
+    assertNext(broker.pulls, 0L, (long) position);
+    stop();
+    calls.clear();
+    broker = new FakeBroker(valueTypes);
+    broker.readsAhead = true;
+    broker.batchSize = 1;
+  }
+
+  private void assertExportsFromTheStart() throws Exception {
+    start(ACKNOWLEDGE);
+    assertNext(calls, "configure", "open", "close", "configure", "open", "export 1", "export 2");
+    assertArrayEquals(new byte[] {7}, controller.readMetadata().orElseThrow());
   }
 
   private static BiConsumer<Controller, Long> failingOnceAt(long failing, RuntimeException error) {

@@ -1,5 +1,6 @@
 package skep.exporter;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,9 +9,20 @@ import org.junit.jupiter.api.Test;
 
 final class PositionsTest {
   @Test
+  void aCheckpointIsAlwaysAtARecord() {
+    var positions = new Positions(Checkpoint.NONE);
+    positions.exporting(10);
+    positions.passed(10, 1000);
+    positions.exporting(20);
+    positions.passed(20, 2000);
+    positions.acknowledge(15, null);
+    assertEquals(new Checkpoint(10, 1000, null), positions.checkpoint());
+  }
+
+  @Test
   void onlyAnOldUnacknowledgedRecordIsAStall() {
     var positions = new Positions(Checkpoint.NONE);
-    positions.passed(1);
+    positions.passed(1, 0);
     assertFalse(positions.takeStall(Duration.ZERO));
     positions.exporting(2);
     assertFalse(positions.takeStall(Duration.ofMinutes(10)));
