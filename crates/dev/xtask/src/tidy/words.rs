@@ -36,7 +36,9 @@ fn offence(line: &str) -> Option<&'static str> {
     WORDS.into_iter().find(|word| {
         line.match_indices(word).any(|(at, _)| {
             let part_of_a_word = line[..at].ends_with(|c: char| c.is_alphanumeric() || c == '_');
-            !part_of_a_word && !line[at + word.len()..].starts_with("(#")
+            let rest = &line[at + word.len()..];
+            let starts_a_name = rest.starts_with('_') && !word.ends_with('(');
+            !part_of_a_word && !starts_a_name && !rest.starts_with("(#")
         })
     })
 }
@@ -51,5 +53,6 @@ mod tests {
         assert!(offence(&format!("// {word}: later")).is_some());
         assert!(offence(&format!("// {word}(#12): later")).is_none());
         assert!(offence(&format!("let MAS{word} = 1;")).is_none());
+        assert!(offence(&format!("const {word}_PROPERTY")).is_none());
     }
 }
