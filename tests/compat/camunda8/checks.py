@@ -190,6 +190,26 @@ def check_timers_keep_their_schedules(sandbox: Sandbox, known: Contract) -> None
     equal(*(sorted((it["dueDate"], it["repetitions"]) for it in found) for found in timers))
 
 
+def check_a_migration_gives_no_copy_a_token(sandbox: Sandbox, known: Contract) -> None:
+    """`a` has completed in a version in which it did not lead to the join."""
+    source, target = sandbox.serve(), sandbox.serve()
+    tasks = [models.task(it) for it in ("a", "b", "c")]
+    for paths in (("fork a c", "fork b"), ("fork a join", "fork b join", "fork c join")):
+        gateways = models.gateways("parallel", *{"fork", "join"} & set(" ".join(paths).split()))
+        flows = map(models.flows, ("start fork", *paths))
+        source.deploy({"moved.bpmn": models.process("moved", gateways, *tasks, *flows)})
+        if len(paths) == 2:
+            key = source.create("moved")
+            scenario.complete(source, "a")
+    (latest,) = source.find("process-definitions", version=2)
+    mappings = [{"sourceElementId": it, "targetElementId": it} for it in ("b", "c")]
+    plan = {"targetProcessDefinitionKey": latest["processDefinitionKey"]}
+    source.do(f"/process-instances/{key}/migration", plan | {"mappingInstructions": mappings})
+    result = sandbox.imports(Proxy(sandbox, known, source, 10).url, target, "--dry-run").exits(3)
+    equal("blocked", result.instances()[key]["grade"])
+    equal(True, "other sequence flows" in result.instances()[key]["reasons"][0])
+
+
 def check_an_instance_that_was_not_suspended_is_at_risk(sandbox: Sandbox, known: Contract) -> None:
     """Camunda rejects the suspension of a banned instance, and lists it as active."""
     proxy, target, (banned, *others) = plain(sandbox, known, 3)

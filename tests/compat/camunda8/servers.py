@@ -137,7 +137,7 @@ class Sandbox(ExitStack):
                 # Failed logins would slow down the later ones.
                 assert server.send("GET", "/v2/status", b"", {}).status < 300
                 server.do("/clock", {"timestamp": START_MS}, "PUT")
-            except (OSError, AssertionError):
+            except OSError, AssertionError:
                 return False
             return True
 

@@ -36,7 +36,17 @@ VALUES: dict[str, list[object]] = {
 # The productions of each type. A capital stands for an operand: a boolean, a number or a string.
 LEAVES = {
     "B": ["flag", "order.paid", "true", "false", "execution.getVariable('absent')"],
-    "N": ["n", "m", "order['total']", "0", "2", "1.5", "items.size()", "order.size()", "text.length()"],
+    "N": [
+        "n",
+        "m",
+        "order['total']",
+        "0",
+        "2",
+        "1.5",
+        "items.size()",
+        "order.size()",
+        "text.length()",
+    ],
     "S": ["text", "order.note", "items[0]", "'a'", '"ab"', "''", "execution.getVariable('text')"],
 }
 OPERATORS = {
@@ -124,7 +134,9 @@ def check(operaton: Operaton, skep: Skep, seed: int) -> str:
 type Evaluate = Callable[[str, dict[str, object]], object]
 
 
-def compare(scripts: dict[str, str], choices: random.Random, theirs: Evaluate, ours: Evaluate) -> str:
+def compare(
+    scripts: dict[str, str], choices: random.Random, theirs: Evaluate, ours: Evaluate
+) -> str:
     compared, differences = 0, []
     for id, juel in scripts.items():
         for _ in range(INPUTS):
@@ -138,6 +150,8 @@ def compare(scripts: dict[str, str], choices: random.Random, theirs: Evaluate, o
             if not are_equal(expected, found := ours(id, variables)):
                 differences.append(f"{juel} with {variables}: {expected!r}, but Skep has {found!r}")
     differences.sort(key=len)
-    assert not differences, "\n".join([f"{len(differences)} of {compared} differ", *differences[:20]])
+    assert not differences, "\n".join(
+        [f"{len(differences)} of {compared} differ", *differences[:20]]
+    )
     assert compared > EXPRESSIONS * INPUTS * 0.8, f"Operaton has evaluated only {compared}"
     return f"{compared} results of {EXPRESSIONS} expressions"

@@ -167,3 +167,48 @@ fn lint_checks_the_projects_of_a_folder_apart() {
     let (code, output) = skep(&["lint"], models.path());
     assert_eq!((code, &json(&output)["errors"]), (1, &json!(2)), "{output:?}");
 }
+
+#[test]
+fn convert_writes_a_folder_once_and_reports_what_is_left() {
+    let old = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:c="http://camunda.org/schema/1.0/bpmn">
+      <process id="old" isExecutable="true" c:candidateStarterGroups="sales">
+        <startEvent id="start"/><sequenceFlow id="f" sourceRef="start" targetRef="work"/>
+        <serviceTask id="work" c:asyncBefore="true" c:class="com.example.Work"/>
+      </process>
+    </definitions>"#;
+    let (source, target) =
+        (folder(&[("old.bpmn20.xml", old), ("pom.xml", "<project/>")]), folder(&[]));
+    let convert = || skep(&["convert", source.path().to_str().unwrap()], target.path());
+    let ((code, output), file) = (convert(), target.path().join("old.bpmn"));
+    let report = json(&output);
+    assert_eq!(
+        (code, &report["errors"], &report["removed"]),
+        (1, &json!(1), &json!({"asyncBefore": 1}))
+    );
+    assert_eq!(
+        (&report["workers"][0]["jobType"], &report["workers"][0]["file"]),
+        (&json!("com.example.Work"), &json!(file))
+    );
+
+    let text = std::fs::read_to_string(&file).unwrap();
+    let settled: Vec<&str> = text.lines().filter(|it| !it.contains("skep.todo")).collect();
+    std::fs::write(&file, settled.join("\n")).unwrap();
+    assert_eq!(skep(&["lint"], target.path()).0, 0);
+    assert_eq!(convert().0, 2);
+    assert_eq!(std::fs::read_to_string(&file).unwrap(), settled.join("\n"));
+}
+
+#[test]
+fn a_deployment_warns_of_a_form_until_that_is_deployed() {
+    let task = r#"<userTask id="work"><extensionElements xmlns:z="http://camunda.org/schema/zeebe/1.0">
+        <z:userTask/><z:formDefinition formId="ask"/></extensionElements></userTask>"#;
+    let model = WRONG.replace(r#"<serviceTask id="work" name="Do it"/>"#, task);
+    let models =
+        folder(&[("ask.bpmn", &model), ("ask.form", r#"{"id": "ask", "components": []}"#)]);
+    let server = Server::start(&["--in-memory"]);
+    let warns = |name: &str| {
+        let deployed = server.json(&["deploy", models.path().join(name).to_str().unwrap()]);
+        deployed.to_string().contains("the form `ask` is not deployed")
+    };
+    assert_eq!([warns("ask.bpmn"), warns("ask.form"), warns("ask.bpmn")], [true, false, false]);
+}

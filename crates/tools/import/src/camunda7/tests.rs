@@ -547,6 +547,9 @@ fn a_java_list_is_data_and_another_class_needs_a_mapping() {
     let reason = read_with(object("G$Order"), BinaryVariables::Block).unwrap_err();
     assert!(reason.contains("has a G$Order; --map-variable"), "{reason}");
 
+    let encoded = read_with(object("G$Order"), BinaryVariables::Base64).unwrap();
+    assert!(encoded.warnings.iter().any(|it| it.contains("--map-variable 'order=value'")));
+
     for impure in ["due=string(today())", "due=now()", "n=random number()", "id=uuid()"] {
         assert!(impure.parse::<VariableMapping>().unwrap_err().contains("--verify"));
     }
@@ -613,4 +616,21 @@ fn a_cron_timer_of_another_zone_is_a_risk_and_does_not_repeat_its_slot() {
     };
     assert_eq!(with("0 0 12 * * ?"), (json!("2030-01-07T12:00:00.000Z"), 1));
     assert_eq!(with("0 0 11 * * ?"), (Value::Null, 0));
+}
+
+#[test]
+fn a_variable_with_the_id_of_a_running_instance_is_named() {
+    for (name, value, is_named) in
+        [("parentInstance", "1", true), ("quantity", "1", false), ("parentInstance", "x", false)]
+    {
+        let mut responses = at_one_task();
+        responses["/variable-instance"] =
+            json!([variable(name, "String", json!(value), ("1", "1"))]);
+        let warnings = read(responses).warnings;
+        assert_eq!(
+            warnings.iter().any(|it| it.contains("the source's id")),
+            is_named,
+            "{warnings:?}"
+        );
+    }
 }

@@ -164,3 +164,16 @@ fn decisions_forms_job_sizes_and_altered_variables_are_checked() {
         assert_finds(&check(&[TIMER, &next], "a-b", json!({"file": "x".repeat(size)})), expected);
     }
 }
+
+#[test]
+fn an_unknown_function_is_a_risk_whatever_the_variables() {
+    let due =
+        extended("userTask", "b", r#"<z:userTask/><z:taskSchedule dueDate="=dateTime(day)"/>"#);
+    let output = r#"<z:userTask/><z:ioMapping><z:output source="=order.total()" target="sum"/></z:ioMapping>"#;
+    assert_finds(&check(&[USER, &due], "a-b", json!({})), "there is no function `dateTime`");
+    assert_finds(
+        &check(&[USER, &extended("userTask", "b", output)], "a-b", json!({})),
+        "`total` is called as a method",
+    );
+    assert_finds(&check(&[USER, &due], "s-b", json!({})), "");
+}
