@@ -68,7 +68,7 @@ impl DeployArgs {
         let response = self.send(&client, &files.iter().collect::<Vec<_>>()).await?;
         let resources = resources_of(&response);
         models::connectors::warn_unserved(&client, &mut files, &resources).await;
-        let warnings = warnings_of(&files);
+        let warnings = warnings_of(&files, &response.warnings);
         match cx.format {
             Format::Json => cx.format.record(&json!({
                 "deploymentKey": response.key.to_string(),
@@ -101,13 +101,18 @@ impl DeployArgs {
     }
 }
 
-/// The warnings of the local validation: a server reports only errors.
-fn warnings_of<'a>(files: impl IntoIterator<Item = &'a ModelFile>) -> Vec<String> {
+/// The warnings of the local validation, and those that only the server can know, such as a missing form.
+fn warnings_of<'a>(
+    files: impl IntoIterator<Item = &'a ModelFile>,
+    of_server: &[String],
+) -> Vec<String> {
     let of_file = |file: &'a ModelFile| {
         let line = |warning: &Violation| format!("'{}': {}", file.resource.name, warning.told());
         file.trial.warnings.iter().map(line)
     };
-    files.into_iter().flat_map(of_file).collect()
+    let local: Vec<String> = files.into_iter().flat_map(of_file).collect();
+    let others: Vec<String> = of_server.iter().filter(|it| !local.contains(it)).cloned().collect();
+    [local, others].concat()
 }
 
 fn resources_of(response: &DeployResourceResponse) -> Vec<Value> {

@@ -16,6 +16,8 @@ use crate::output::{Format, note, print_line, rows_as_cut_table};
 pub(super) struct Report {
     deployment_keys: Vec<String>,
     tenant_id: String,
+    /// The server's warnings of the last deployment. An earlier one may miss a file that a later one has brought.
+    warnings: Vec<String>,
     /// Each with the index of its file.
     resources: Vec<(usize, Value)>,
 }
@@ -31,6 +33,7 @@ impl Report {
     ) {
         self.deployment_keys.push(response.key.to_string());
         self.tenant_id.clone_from(&response.tenant_id);
+        self.warnings.clone_from(&response.warnings);
         let name_of = |at: usize| files.get(at).map_or("", |file| &file.resource.name);
         let mut reported = BTreeSet::new();
         for mut resource in resources {
@@ -68,7 +71,7 @@ impl Report {
             resource["file"] = json!(path_of(*at));
         }
         let deployed: BTreeSet<usize> = self.resources.iter().map(|(at, _)| *at).collect();
-        let warnings = warnings_of(deployed.iter().filter_map(|at| files.get(*at)));
+        let warnings = warnings_of(deployed.iter().filter_map(|at| files.get(*at)), &self.warnings);
         if format == Format::Table {
             self.print_table(files, refused)?;
             warnings.iter().for_each(|warning| note!("warning: {warning}"));
