@@ -243,14 +243,17 @@ pub trait Backend: Send + Sync + 'static {
     fn clock(&self) -> Option<Arc<dyn ClockControl>>;
 }
 
-/// A virtual clock. Each change returns after the engine has processed what became due.
+/// A virtual clock. It moves after the engine has processed what it has accepted, and returns after what became due.
 #[async_trait]
 pub trait ClockControl: Send + Sync {
     /// Pins the clock to this time.
     async fn pin(&self, now_ms: i64) -> Result<(), BrokerError>;
 
-    /// Moves the clock.
+    /// Moves the clock in one jump.
     async fn add(&self, offset_ms: i64) -> Result<(), BrokerError>;
+
+    /// Moves the clock from one due date to the next, and waits at each for the job workers. Returns warnings.
+    async fn skip(&self, offset_ms: i64) -> Result<Vec<String>, BrokerError>;
 
     /// Returns to the wall clock.
     async fn reset(&self) -> Result<(), BrokerError>;

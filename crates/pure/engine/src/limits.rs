@@ -503,3 +503,6 @@ pub(crate) const EXPORT_SCANNED_MAX: usize = 100_000;
 
 /// The newest definitions that partitions compare after a forced reconfiguration: their keys fill a quarter of a batch.
 pub const INVENTORY_DEFINITIONS_MAX: usize = 100_000;
+
+/// Activated jobs that a partition reports to a virtual clock: more than the workers of a test hold at once.
+pub const AGENDA_JOBS_MAX: usize = 1_000;

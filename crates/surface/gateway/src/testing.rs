@@ -240,6 +240,10 @@ impl ClockControl for FakeClock {
         Ok(())
     }
 
+    async fn skip(&self, offset_ms: i64) -> Result<Vec<String>, BrokerError> {
+        self.add(offset_ms).await.map(|()| Vec::new())
+    }
+
     async fn reset(&self) -> Result<(), BrokerError> {
         *self.now_ms.lock() = 0;
         Ok(())

@@ -19,6 +19,9 @@ requests! {
 
     pub struct Add {
         pub offset_milli: i64,
+        /// The clock does not stop at due dates, and does not wait for job workers.
+        #[serde(default)]
+        pub jump: bool,
     }
 
     #[derive(Default)]
@@ -60,6 +63,9 @@ responses! {
     pub struct Clock {
         pub epoch_milli: i64,
         pub instant: Time,
+        /// Where the clock did not wait for a job, or did not stop at a due date.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub warnings: Vec<String>,
     }
 
     pub struct Loggers {

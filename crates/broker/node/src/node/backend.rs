@@ -273,6 +273,10 @@ impl ClockControl for RunningNode {
         Ok(())
     }
 
+    async fn skip(&self, offset_ms: i64) -> Result<Vec<String>, BrokerError> {
+        self.skip_time(offset_ms).await
+    }
+
     async fn reset(&self) -> Result<(), BrokerError> {
         self.reset_clock().await
     }

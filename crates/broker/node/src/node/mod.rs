@@ -28,6 +28,7 @@ mod shared_settings;
 mod start;
 mod state_check;
 mod time;
+mod time_skipping;
 mod upgrade;
 
 use std::sync::Arc;
@@ -108,6 +109,7 @@ struct NodeState {
     exporting: exporting::Exporters,
     /// The purges of a standalone broker.
     purges: purge::Standalone,
+    held_jobs: time_skipping::HeldJobs,
     recovery: recovery::RecoveryState,
     erasure: erasure::Erasure,
     retention: retention::Retention,

@@ -97,6 +97,7 @@ fn idle(
         control: ControlPlane::default(),
         divergences: DivergenceTracker::default(),
         purges: crate::node::purge::Standalone::default(),
+        held_jobs: crate::node::time_skipping::HeldJobs::default(),
         recovery: recovery::RecoveryState::new(env),
         erasure: crate::node::erasure::Erasure::default(),
         retention: crate::node::retention::Retention::default(),

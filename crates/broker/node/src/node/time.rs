@@ -1,4 +1,4 @@
-//! Virtual time: moves the clock, and waits until the work that became due is done.
+//! Virtual time: moves the clock once the accepted work is done, and waits for the work that became due.
 
 use skep_broker_api::{BrokerError, NodeClock};
 use skep_partition::ControlMessage;
@@ -18,17 +18,21 @@ impl RunningNode {
     /// # Errors
     /// Unavailable when this node runs by the wall clock.
     pub async fn pin_clock(&self, now_ms: i64) -> Result<(), BrokerError> {
-        self.controlled()?.pin(now_ms);
+        let clock = self.controlled()?;
+        self.quiesce().await;
+        clock.pin(now_ms);
         self.quiesce().await;
         Ok(())
     }
 
-    /// Moves the clock and waits until the broker is idle. Returns the new time.
+    /// Moves the clock in one jump and waits until the broker is idle. Returns the new time.
     ///
     /// # Errors
     /// Unavailable when this node runs by the wall clock.
     pub async fn advance_clock(&self, offset_ms: i64) -> Result<i64, BrokerError> {
-        let now_ms = self.controlled()?.advance(offset_ms);
+        let clock = self.controlled()?;
+        self.quiesce().await;
+        let now_ms = clock.advance(offset_ms);
         self.quiesce().await;
         Ok(now_ms)
     }
@@ -43,7 +47,7 @@ impl RunningNode {
         Ok(())
     }
 
-    fn controlled(&self) -> Result<&skep_env::ControlledClock, BrokerError> {
+    pub(super) fn controlled(&self) -> Result<&skep_env::ControlledClock, BrokerError> {
         match &self.0.clock {
             NodeClock::Controlled(clock) => Ok(clock),
             NodeClock::Free(_) => Err(BrokerError::unavailable(
@@ -55,6 +59,11 @@ impl RunningNode {
 
     /// Waits until nothing is queued, in flight or due on any partition, or in transit between them.
     pub async fn quiesce(&self) {
+        self.idle_activity().await;
+    }
+
+    /// Like [`RunningNode::quiesce`]. Two equal results mean that nothing happened in between.
+    pub(super) async fn idle_activity(&self) -> Vec<Option<u64>> {
         let mut before = Vec::new();
         loop {
             // Termination detection: if two passes read the same activity counters, all partitions were idle at once at
@@ -66,7 +75,7 @@ impl RunningNode {
                 now.push(idle.await.ok());
             }
             if now == before {
-                return;
+                return now;
             }
             before = now;
         }

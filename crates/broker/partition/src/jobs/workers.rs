@@ -1,6 +1,7 @@
 //! Recently seen polling workers. They have no connection of their own, so they expire after their last poll.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -38,6 +39,14 @@ impl RecentWorkers {
             polls.count += 1;
         }
         has_room
+    }
+
+    /// The job types that were polled within this time.
+    pub fn polled_within(&self, period: Duration) -> Vec<String> {
+        let polls = self.polls.lock();
+        let is_recent = |last: &Instant| last.elapsed() < period;
+        let types = polls.types.iter().filter(|(_, workers)| workers.values().any(is_recent));
+        types.map(|(job_type, _)| job_type.clone()).collect()
     }
 
     /// The names of the active workers, by job type.

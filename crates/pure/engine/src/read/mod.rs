@@ -4,6 +4,7 @@
 //! between them. Queries and results travel between nodes as protobuf, which changes only additively.
 
 mod access;
+mod agenda;
 mod awaited;
 mod batch_operations;
 mod buffered_messages;
@@ -44,6 +45,7 @@ use self::table::Searching;
 use crate::context::Partition;
 
 pub use crate::state::IdentityVersion;
+pub use agenda::{Agenda, AgendaQuery, OpenJob};
 pub use awaited::Awaited;
 pub use batch_operations::{BatchOperation, BatchOperationField};
 pub use buffered_messages::{BufferedMessage, BufferedMessageField};
@@ -200,6 +202,11 @@ macros::queries! {
     message UnreleasedInstances(()) = 61 -> UnreleasedInstances(UnreleasedInstances) = 61 {
         permissions: None,
         start: erasure::unreleased_instances,
+    }
+    /// The next due date and the open jobs, for a virtual clock.
+    message Agenda(AgendaQuery) = 70 -> Agenda(Agenda) = 70 {
+        permissions: None,
+        start: once(agenda::read),
     }
 }
 

@@ -52,16 +52,24 @@ impl Gateway {
         clock.reset().await.map_err(command_error)
     }
 
+    /// Moves the clock in one jump.
     pub(crate) async fn advance_clock(&self, offset_ms: i64) -> Result<()> {
+        self.clock_to_move(offset_ms)?.add(offset_ms).await.map_err(command_error)
+    }
+
+    /// Moves the clock through the due dates on the way. Returns warnings.
+    pub(crate) async fn skip_time(&self, offset_ms: i64) -> Result<Vec<String>> {
+        self.clock_to_move(offset_ms)?.skip(offset_ms).await.map_err(command_error)
+    }
+
+    fn clock_to_move(&self, offset_ms: i64) -> Result<Arc<dyn ClockControl>> {
         let clock = self.virtual_clock()?;
         check(self.node().now_ms().checked_add(offset_ms), offset_ms)?;
-        {
-            let mut mode = self.inner.clock_mode.lock();
-            if *mode == ClockMode::RealTime {
-                *mode = ClockMode::Moved;
-            }
+        let mut mode = self.inner.clock_mode.lock();
+        if *mode == ClockMode::RealTime && offset_ms != 0 {
+            *mode = ClockMode::Moved;
         }
-        clock.add(offset_ms).await.map_err(command_error)
+        Ok(clock)
     }
 }
 

@@ -71,7 +71,8 @@ impl Server {
     /// Moves the clock to this time or just after it. It keeps running, so that dates differ as real ones do.
     pub(super) fn set_clock(&self, now_ms: u64) -> Outcome {
         let offset = now_ms.cast_signed() - self.now_ms()?.cast_signed();
-        let body = json!({"offsetMilli": offset}).to_string();
+        // One jump, because jobs stay open for days. Release 0.1.4 ignores the field.
+        let body = json!({"offsetMilli": offset, "jump": true}).to_string();
         self.management.succeed("POST", "/actuator/clock/add", &body).map(drop)
     }
 

@@ -7,8 +7,12 @@ use crate::json::{Json, time};
 use crate::transport::http::{Body, Problem};
 
 fn response(management: &Management) -> Json {
+    with_warnings(management, Vec::new())
+}
+
+fn with_warnings(management: &Management, warnings: Vec<String>) -> Json {
     let now_ms = management.node().now_ms();
-    Json::of(&Clock { epoch_milli: now_ms, instant: time(now_ms) })
+    Json::of(&Clock { epoch_milli: now_ms, instant: time(now_ms), warnings })
 }
 
 pub(super) async fn now(management: Management) -> Result<Json, Problem> {
@@ -22,8 +26,12 @@ pub(super) async fn pin(management: Management, Body(request): Body<Pin>) -> Res
 }
 
 pub(super) async fn add(management: Management, Body(request): Body<Add>) -> Result<Json, Problem> {
-    management.gateway().advance_clock(request.offset_milli).await?;
-    Ok(response(&management))
+    if request.jump {
+        management.gateway().advance_clock(request.offset_milli).await?;
+        return Ok(response(&management));
+    }
+    let warnings = management.gateway().skip_time(request.offset_milli).await?;
+    Ok(with_warnings(&management, warnings))
 }
 
 pub(super) async fn reset(management: Management) -> Result<Json, Problem> {
