@@ -14,7 +14,7 @@ serve() {
   # A background job gets /dev/null as its stdin.
   exec 3<&0
   "$binary" serve --in-memory --virtual-time --rest-port 0 --grpc-port 0 --management-port 0 \
-    --log-format json --log-level info "$@" 3<&- &
+    --open-management --log-format json --log-level info "$@" 3<&- &
   server=$!
   # The server has no data to save, and SIGKILL also ends one that hangs.
   { read -r _ <&3; kill -KILL "$server"; } >/dev/null 2>&1 &

@@ -255,6 +255,14 @@ impl Documents {
         }
     }
 
+    /// Deletes the documents of all tenants.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub fn delete_all(&self) -> Result<(), Error> {
+        Ok(self.objects.list(CONTENT, None, &mut |name| self.objects.delete(&key_of(name)))?)
+    }
+
     /// Cancels pending and later requests to object storage.
     pub fn close(&self) {
         self.objects.close();

@@ -52,6 +52,8 @@ pub struct ServerConfig {
     pub allows_purge: bool,
     /// See [`IN_MEMORY`].
     pub in_memory: bool,
+    /// The management port is exempt from authentication.
+    pub has_open_management: bool,
     /// See [`VIEW`].
     pub has_view: bool,
     /// See [`HISTORY`].
@@ -119,6 +121,7 @@ impl ServerConfig {
             virtual_time: resolver.get(&VIRTUAL_TIME),
             allows_purge: resolver.get(&ALLOW_PURGE),
             in_memory: resolver.get(&IN_MEMORY),
+            has_open_management: resolver.get(&OPEN_MANAGEMENT),
             has_view: resolver.get(&VIEW),
             history: resolver.get(&HISTORY),
             is_history_set: resolver.origin(&HISTORY).is_some(),
@@ -171,6 +174,17 @@ impl ServerConfig {
             let error =
                 "--virtual-time controls the clock of one process, so it needs a single broker";
             resolver.reject(&[&VIRTUAL_TIME, &PEERS], error);
+        }
+        if self.has_open_management && !(self.in_memory && self.virtual_time) {
+            let error = "only a test server can open its management port; remove --open-management, or add \
+                         --in-memory and --virtual-time";
+            resolver.reject(&[&OPEN_MANAGEMENT], error);
+        }
+        let address = self.common.management_bind.unwrap_or(self.common.bind);
+        let authenticates = self.common.access.policy.authenticates;
+        if self.has_open_management && authenticates && !address.is_loopback() {
+            let error = "other hosts would bypass --auth on the management port; add --management-bind 127.0.0.1";
+            resolver.reject(&[&OPEN_MANAGEMENT, &MANAGEMENT_BIND, &BIND], error);
         }
     }
 }

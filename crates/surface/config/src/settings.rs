@@ -612,6 +612,9 @@ declare! {
             .default("false")
             .aliases(&["CAMUNDA_SYSTEM_CLOCK_CONTROLLED", "ZEEBE_CLOCK_CONTROLLED"]);
 
+        /// Exempt the management port from --auth; needs --in-memory, --virtual-time and a loopback address
+        OPEN_MANAGEMENT: bool = broker("open-management", "BOOL").default("false");
+
         /// Allow POST /actuator/cluster/purge, which deletes all data; a cluster needs it on every broker
         ALLOW_PURGE: bool =
             broker("allow-purge", "BOOL").default("false").default_help("same as --virtual-time");

@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 
 use skep_broker_api::Protection;
 use skep_config::{CommonConfig, IdentityConfig, ServerConfig};
+use skep_documents::Documents;
 use skep_env::blocking;
 use skep_gateway::identity::{ADMIN_USERNAME, IdentityOptions, Password};
-use skep_gateway::{Gateway, GatewayError};
+use skep_gateway::{DocumentSettings, Gateway, GatewayError};
 use skep_node::RunningNode;
 use skep_terminal::failure::Failure;
 use skep_terminal::variables;
@@ -32,6 +33,8 @@ pub(crate) struct Identity {
     options: IdentityOptions,
     /// Only a broker creates the first administrator.
     administrator: Option<Administrator>,
+    /// `Some` on a test server, whose purge resets identity data, and empties this store if there is one.
+    reset: Option<Option<Documents>>,
 }
 
 struct Administrator {
@@ -53,25 +56,28 @@ impl Identity {
                 && providers.iter().all(|it| it.claims.client_id.is_none()),
             excludes_token_groups: providers.iter().all(|it| it.claims.groups.is_none()),
         };
-        Self { config: config.identity.clone(), options, administrator: None }
+        Self { config: config.identity.clone(), options, administrator: None, reset: None }
     }
 
-    pub(crate) fn of_broker(config: &ServerConfig) -> Self {
+    pub(crate) fn of_broker(config: &ServerConfig, documents: Option<&DocumentSettings>) -> Self {
         let folder = (!config.in_memory).then(|| config.data_dir.clone());
         let administrator =
             Administrator { password: config.admin_password.clone(), folder, temporary: None };
-        Self { administrator: Some(administrator), ..Self::of_gateway(&config.common) }
+        let is_in_memory = config.in_memory && config.common.documents.location.is_none();
+        let store = documents.filter(|_| is_in_memory).map(|it| it.store.clone());
+        let reset = (config.virtual_time && config.cluster.is_none()).then_some(store);
+        Self { administrator: Some(administrator), reset, ..Self::of_gateway(&config.common) }
     }
 
     /// Starts the background tasks. A gateway that does not authenticate writes no record.
-    pub(crate) fn start(
+    pub(crate) async fn start(
         mut self,
         gateway: &Gateway,
         node: &RunningNode,
     ) -> Result<(Vec<JoinHandle<()>>, Initialized), Failure> {
         let (report, initialized) = watch::channel(None);
         if !gateway.policy().authenticates {
-            if self.administrator.is_some_and(|it| it.password.is_some()) {
+            if self.administrator.as_ref().is_some_and(|it| it.password.is_some()) {
                 let error = "an administrator's password is set, but authentication is off: turn it on with --auth, or \
                              remove --admin-password-file and SKEP_ADMIN_PASSWORD";
                 return Err(Failure::Usage(error.to_owned()));
@@ -81,6 +87,7 @@ impl Identity {
                     "camunda.security.initialization is ignored while authentication is off"
                 );
             }
+            self.prepare_reset(gateway).await;
             report.send_replace(Some(None));
             let (gateway, node) = (gateway.clone(), node.clone());
             let checking = skep_env::task::spawn(async move {
@@ -110,6 +117,7 @@ impl Identity {
                 }
                 tokio::time::sleep(IDENTITY_RETRY_PAUSE).await;
             };
+            self.prepare_reset(&gateway).await;
             gateway.finish_initialization();
             report.send_replace(Some(file));
             // The task owns the temporary folder until the server stops.
@@ -119,6 +127,15 @@ impl Identity {
             vec![skep_env::task::spawn(following), skep_env::task::spawn(initializing)],
             initialized,
         ))
+    }
+
+    /// Runs before the first request, so that no test's data counts as initial.
+    async fn prepare_reset(&mut self, gateway: &Gateway) {
+        if let Some(documents) = self.reset.take()
+            && let Err(error) = gateway.reset_on_purge(documents).await
+        {
+            tracing::warn!(%error, "a purge will keep identity data and documents");
+        }
     }
 
     async fn initialize(&mut self, gateway: &Gateway) -> Result<Option<PathBuf>, String> {

@@ -119,9 +119,10 @@ impl Server {
         let control = skep_env::task::spawn(exporters.follow(node.clone()));
         let extras = Extras {
             chaos,
+            identity: Identity::of_broker(config, documents.as_ref()),
             documents,
             records: Some(records),
-            identity: Identity::of_broker(config),
+            has_open_management: config.has_open_management,
         };
         let mut server = opened.serve(&config.common, node, logs, extras, predecessor).await?;
         server.tasks.push(control);
@@ -162,6 +163,7 @@ impl Server {
             chaos,
             documents,
             records: None,
+            has_open_management: false,
             identity: Identity::of_gateway(&settings.common),
         };
         opened.serve(&settings.common, node, logs, extras, None).await
@@ -230,6 +232,7 @@ struct Extras {
     chaos: Option<Chaos>,
     records: Option<Pull>,
     documents: Option<DocumentSettings>,
+    has_open_management: bool,
 }
 
 /// Bound ports that serve only probes so far.
@@ -301,11 +304,14 @@ impl Opened {
         let gateway =
             Gateway::with_policy(Arc::new(node.clone()), Arc::new(SystemClock), address, policy);
         gateway.set_secrets(config.secrets.clone());
-        let (mut tasks, initialized) = extras.identity.start(&gateway, &node)?;
+        let (mut tasks, initialized) = extras.identity.start(&gateway, &node).await?;
         tasks.push(skep_env::task::spawn(protection::watch(policy, node.clone())));
         let mut management = Management::new(gateway.clone(), metrics.clone(), logs);
         if let Some(chaos) = extras.chaos {
             management = management.with_chaos(chaos);
+        }
+        if extras.has_open_management {
+            management = management.without_authentication();
         }
         if let Some(records) = extras.records {
             management = management.with_records(Arc::new(records));

@@ -82,6 +82,8 @@ crate::records! {
         pub excludes_clients: bool = 21,
         /// In a command: tokens name no groups, so only the stored members belong to a group.
         pub excludes_token_groups: bool = 22,
+        /// In a command of a test server's reset: the last administrator may be removed.
+        pub allows_no_administrator: bool = 23,
     }
 
     /// Intents of IDENTITY_SETUP. SET_UP creates the first administrator for a client, BOOTSTRAP for a broker if there is
@@ -177,6 +179,7 @@ impl IdentityRecord {
             excludes_stored_users: false,
             excludes_clients: false,
             excludes_token_groups: false,
+            allows_no_administrator: false,
             ..self
         }
     }

@@ -20,6 +20,7 @@ pub(crate) mod query;
 pub(crate) mod resource;
 mod secrets;
 mod seen_positions;
+mod test_reset;
 mod ticker;
 pub(crate) mod validate;
 
@@ -79,6 +80,7 @@ struct Inner {
     recent_reports: admin::RecentReports,
     identity: OnceLock<Arc<dyn IdentitySource>>,
     identity_replica: Arc<IdentityReplica>,
+    initial_state: tokio::sync::Mutex<Option<test_reset::InitialState>>,
 }
 
 /// The address that a node advertises to clients.
@@ -135,6 +137,7 @@ impl Gateway {
             audit: audit::AuditQueue::default(),
             recent_reports: admin::RecentReports::default(),
             identity: OnceLock::new(),
+            initial_state: tokio::sync::Mutex::default(),
         };
         Self { inner: Arc::new(inner) }
     }

@@ -148,6 +148,9 @@ impl Change<'_> {
 
     /// Rejects the loss of these rows if no administrator would remain, or none who can log in.
     fn keep_administrator(&self, keys: &[IdentityKey]) -> Result<(), Rejection> {
+        if self.row.allows_no_administrator {
+            return Ok(());
+        }
         let (state, has_provider) = (self.state, self.row.allows_external);
         let removed: BTreeSet<&IdentityKey> = keys.iter().collect();
         let has_no_login = |key: &IdentityKey| {

@@ -11,10 +11,7 @@ use skep_broker_api::{
     Refusal, ReplicaControl, ReplicaReport, Response, StateSummary, Topology, UpgradeStatus,
 };
 use skep_env::fault::Targets;
-use skep_protocol::{
-    AuditIntent, AuditRecord, FeatureLevel, IdentitySetupIntent, IdentitySetupRecord, NO_KEY,
-    Payload,
-};
+use skep_protocol::{AuditIntent, AuditRecord, FeatureLevel, NO_KEY, Payload};
 use skep_protocol::{Command, JobBatchRecord, JobIntent, JobRecord, Key, PartitionId, key};
 use skep_view::{Changed, ProblemKind, ViewQuery, ViewRequest, ViewResponse as ViewResult};
 
@@ -115,13 +112,12 @@ impl Node {
         self.0.submit(key::partition_of(job_key), command, REQUEST_TIMEOUT_DEFAULT).err_into()
     }
 
-    /// Submits configured identity data or the first administrator, which precede every login.
-    pub(in crate::service) fn submit_identity_setup(
+    /// Submits identity data in the node's own name: the configured rows, the first administrator, or a test's reset.
+    pub(in crate::service) fn submit_identity(
         &self,
-        intent: IdentitySetupIntent,
-        record: IdentitySetupRecord,
+        payload: Payload,
     ) -> impl Future<Output = Result<Response, SubmitError>> + Send {
-        let command = Command::new(NO_KEY, Payload::IdentitySetup(intent, record));
+        let command = Command::new(NO_KEY, payload);
         self.0.submit(FIRST_PARTITION, command, REQUEST_TIMEOUT_DEFAULT).err_into()
     }
 

@@ -148,6 +148,14 @@ impl Directory {
         self.entities.get(&(entity_type, id.to_owned()))
     }
 
+    /// Every entity, authorization and membership.
+    pub(super) fn rows(&self) -> impl Iterator<Item = IdentityRecord> {
+        let memberships = self.members.iter().flat_map(|((kind, id), members)| {
+            members.iter().map(|it| IdentityRecord::entity(*kind, id).with_member(it.0, &it.1))
+        });
+        self.entities.values().map(|row| (**row).clone()).chain(memberships)
+    }
+
     /// The stored entities of a type.
     pub(crate) fn all(&self, of: EntityType) -> impl Iterator<Item = &Arc<IdentityRecord>> {
         let rows = self.entities.range((of, String::new())..).map(|(_, row)| row);

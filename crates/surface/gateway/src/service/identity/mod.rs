@@ -11,6 +11,7 @@
 //! | `manage` | changes by clients |
 //! | `explain` | why a principal has a permission, or lacks it |
 //! | `setup` | configured data and the first administrator |
+//! | `restore` | returns to a snapshot, between two tests |
 //! | `unprotected` | warns if the data has users, but authentication is off |
 
 mod directory;
@@ -18,6 +19,7 @@ mod explain;
 mod manage;
 mod replica;
 mod resolve;
+mod restore;
 mod rights_cache;
 mod setup;
 mod unprotected;
@@ -31,4 +33,5 @@ pub(crate) use self::manage::access_of;
 pub use self::replica::IdentityOptions;
 pub(crate) use self::replica::IdentityReplica;
 pub(crate) use self::resolve::Memberships;
+pub(crate) use self::restore::IdentitySnapshot;
 pub use self::setup::{Initialization, Password};

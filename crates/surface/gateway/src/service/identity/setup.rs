@@ -136,7 +136,8 @@ impl Gateway {
         rows: &[IdentityRecord],
     ) -> Result<Payload> {
         let record = IdentitySetupRecord { rows: rows.to_vec(), ..IdentitySetupRecord::default() };
-        match self.node().submit_identity_setup(intent, record).await.map_err(|it| it.error)? {
+        let command = Payload::IdentitySetup(intent, record);
+        match self.node().submit_identity(command).await.map_err(|it| it.error)? {
             Response::Accepted { position, payload, .. } => {
                 self.await_identity(position).await.map(|()| *payload)
             }

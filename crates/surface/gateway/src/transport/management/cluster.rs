@@ -160,7 +160,14 @@ async fn cancel_change(management: Management, Path(id): Path<String>) -> Reply 
 }
 
 async fn purge(management: Management, Query(PurgeFlags { dry_run }): Query<PurgeFlags>) -> Reply {
-    forward(management, StatusCode::ACCEPTED, ManageRequest::Purge { dry_run }).await
+    let purge =
+        || forward(management.clone(), StatusCode::ACCEPTED, ManageRequest::Purge { dry_run });
+    let response = purge().await?;
+    // Only a purged tenant can be deleted, and its deletion is in the audit log.
+    if !dry_run && management.gateway().reset_after_purge().await? {
+        return purge().await;
+    }
+    Ok(response)
 }
 
 async fn pause_exporting(management: Management, Query(pause): Query<Pause>) -> Reply {

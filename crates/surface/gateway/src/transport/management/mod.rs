@@ -55,6 +55,8 @@ struct Inner {
     metrics: MetricsHandle,
     logs: LogControl,
     started: AtomicBool,
+    /// Requests need no credentials, even if the other ports do.
+    is_open: AtomicBool,
     chaos: OnceLock<Chaos>,
     records: OnceLock<Arc<dyn PullRecords>>,
     recovery_token: OnceLock<String>,
@@ -65,9 +67,18 @@ impl Management {
     /// The management port of this gateway.
     #[must_use]
     pub fn new(gateway: Gateway, metrics: MetricsHandle, logs: LogControl) -> Self {
-        let (started, chaos, records, recovery_token, wrong_tokens) = Default::default();
-        let inner =
-            Inner { gateway, metrics, logs, started, chaos, records, recovery_token, wrong_tokens };
+        let (started, is_open, chaos, records, recovery_token, wrong_tokens) = Default::default();
+        let inner = Inner {
+            gateway,
+            metrics,
+            logs,
+            started,
+            is_open,
+            chaos,
+            records,
+            recovery_token,
+            wrong_tokens,
+        };
         Self { inner: Arc::new(inner) }
     }
 
@@ -90,6 +101,17 @@ impl Management {
     pub fn with_recovery_token(self, token: String) -> Self {
         let _ = self.inner.recovery_token.set(token);
         self
+    }
+
+    /// Serves requests without credentials, for test libraries that cannot send any.
+    #[must_use]
+    pub fn without_authentication(self) -> Self {
+        self.inner.is_open.store(true, Ordering::Release);
+        self
+    }
+
+    fn is_open(&self) -> bool {
+        self.inner.is_open.load(Ordering::Acquire)
     }
 
     fn records(&self) -> Option<&Arc<dyn PullRecords>> {

@@ -88,6 +88,9 @@ async fn guard(
         });
         return response.await.unwrap_or_else(IntoResponse::into_response);
     }
+    if management.is_open() {
+        return next.run(request).await;
+    }
     match recovery::admits(&management, operation, &request) {
         Ok(true) => return next.run(request).await,
         Ok(false) => {}
