@@ -3,11 +3,11 @@
 //! clap wraps lines at spaces. Example lines get no-break spaces instead, which are turned back when the help is
 //! printed, so that they can be copied from a narrow terminal.
 
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::io::{IsTerminal, Write};
 use std::process::exit;
 
-use clap::{Command, CommandFactory, FromArgMatches};
+use clap::{Arg, Command, CommandFactory, FromArgMatches};
 use skep_env::build;
 use skep_terminal::systemd::Priority;
 
@@ -29,7 +29,7 @@ const GROUPS: &[Group] = &[
     ("Run servers", &["demo", "serve", "gateway", "connectors", "config", "health"]),
     ("Operate a cluster", &["cluster", "exporters", "backup", "restore", "recover"]),
     ("Move to or from Skep", &["convert", "import", "export"]),
-    ("Test", &["bench", "compat", "chaos", "zbchaos", "testbench"]),
+    ("Test", &["test", "bench", "compat", "chaos", "zbchaos", "testbench"]),
     ("Set up the shell", &["completion", "man"]),
 ];
 
@@ -40,11 +40,41 @@ const CLUSTER_GROUPS: &[Group] = &[
     ("Inject faults into it", &["restart", "kill", "pause", "resume", "wipe", "net"]),
 ];
 
+/// The options of `skep serve -h`. `--help` has all.
+const EVERYDAY_SERVE_OPTIONS: &[&str] = &[
+    "config",
+    "bind",
+    "rest-port",
+    "grpc-port",
+    "management-port",
+    "data-dir",
+    "memory",
+    "partitions",
+    "history",
+    "connectors",
+    "auth",
+    "tls-cert",
+    "tls-key",
+    "backup-dir",
+    "log-level",
+    "in-memory",
+    "virtual-time",
+];
+
+const SERVE_SHORT_HELP: &str = "\
+`skep serve --help` lists all options. Each is also an environment variable, such as SKEP_REST_PORT.
+
+Examples:
+  skep serve
+  skep serve --data-dir /var/lib/skep --partitions 3 --memory 2GB
+  skep serve --in-memory --virtual-time";
+
 /// Parses the arguments; prints help or a usage error and exits where clap would.
 pub(crate) fn parse() -> Cli {
     let version: &str = format!("{} ({})", build::VERSION, build::commit()).leak();
     let root = Cli::command().version(version);
     let root = without_client_flags(root, std::env::args_os().nth(1).as_deref());
+    let root = with_short_serve_help(root, &std::env::args_os().skip(1).collect::<Vec<_>>());
     let parsed = with_whole_lines(with_groups(root)).try_get_matches();
     parsed.and_then(|matches| Cli::from_arg_matches(&matches)).unwrap_or_else(|error| {
         let text = error.render();
@@ -88,6 +118,19 @@ fn without_client_flags(root: Command, subcommand: Option<&OsStr>) -> Command {
             || matches!(arg.get_long(), Some("host" | "port"));
         if is_client_flag { arg.hide(true) } else { arg }
     })
+}
+
+/// Leaves only the everyday options in `skep serve -h`. With `hide_short_help`, clap would double the length of `--help`.
+fn with_short_serve_help(root: Command, arguments: &[OsString]) -> Command {
+    if arguments.first().is_none_or(|it| it != "serve") || !arguments.iter().any(|it| it == "-h") {
+        return root;
+    }
+    let everyday = |arg: Arg| {
+        let is_everyday = arg.get_long().is_some_and(|it| EVERYDAY_SERVE_OPTIONS.contains(&it));
+        arg.hide(!is_everyday).help_heading(None::<&str>)
+    };
+    let serve = |it: Command| it.mut_args(everyday).after_help(SERVE_SHORT_HELP);
+    root.mut_args(everyday).mut_subcommand("serve", serve)
 }
 
 /// Each heading with those of its subcommands that this build has.
@@ -153,6 +196,16 @@ mod tests {
         let help = command.try_get_matches_from(["skep", "deploy", "--help"]).unwrap_err();
         let text = help.render().to_string().replace(NO_BREAK_SPACE, " ");
         assert!(text.contains("  skep deploy resource order.bpmn --insecure\n"), "{text}");
+    }
+
+    #[test]
+    fn the_short_help_of_serve_fits_a_screen() {
+        let root = with_short_serve_help(Cli::command(), &["serve".into(), "-h".into()]);
+        let help = root.try_get_matches_from(["skep", "serve", "-h"]).unwrap_err().to_string();
+        assert!(help.lines().count() <= 50, "{help}");
+        for option in EVERYDAY_SERVE_OPTIONS {
+            assert!(help.contains(&format!("  --{option} ")), "{option} is missing:\n{help}");
+        }
     }
 
     #[test]

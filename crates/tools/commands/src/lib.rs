@@ -45,7 +45,7 @@ struct Cli {
     connection: ConnectionArgs,
 
     /// Output format; JSON fields are stable
-    #[arg(long, global = true, help_heading = "Output", value_enum, default_value_t = Format::Table)]
+    #[arg(short, long, global = true, help_heading = "Output", value_enum, default_value_t = Format::Table)]
     output: Format,
 
     #[command(subcommand)]

@@ -86,3 +86,21 @@ pub(crate) const RECOVER_WAIT_MAX: Duration = Duration::from_secs(120);
 
 /// Pause between two of its checks: a fraction of an election.
 pub(crate) const RECOVER_POLL: Duration = Duration::from_millis(200);
+
+/// Process instances in the report of a failed test: more would hide the one that matters.
+pub(crate) const TEST_REPORT_INSTANCES_MAX: usize = 10;
+
+/// Pause between two checks of `skep test await`: short against a test, and long against a search.
+pub(crate) const AWAIT_POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Timeout of its wait for an idle server: above the server's own limit for that wait.
+pub(crate) const AWAIT_IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Jobs that a mock activates at once: the default of the official clients.
+pub(crate) const MOCK_JOBS_MAX: i32 = 32;
+
+/// Timeout of a mock's jobs. It answers at once, so this only has to outlast a stalled machine.
+pub(crate) const MOCK_JOB_TIMEOUT: Duration = Duration::from_secs(5 * 60);
+
+/// Length of a mock's long poll. It is the server's default.
+pub(crate) const MOCK_POLL_WAIT: Duration = Duration::from_secs(10);

@@ -61,6 +61,33 @@ impl ApiClient {
         path: &str,
         body: Option<&str>,
     ) -> Result<Value, Failure> {
+        let (status, text) = self.exchange(method, path, body)?;
+        self.read(status, &text)
+    }
+
+    /// Sends a GET for a resource that is not JSON.
+    pub fn get_text(&self, path: &str) -> Result<String, Failure> {
+        let (status, text) = self.exchange("GET", path, None)?;
+        if !(200..300).contains(&status) {
+            self.read(status, &text)?;
+        }
+        Ok(text)
+    }
+
+    fn read(&self, status: u16, text: &str) -> Result<Value, Failure> {
+        match self.api {
+            Api::Rest(_) => read_rest(status, text),
+            Api::Management(advice) => read_answer(status, text, advice),
+        }
+    }
+
+    /// The status and body of the first response that counts.
+    fn exchange(
+        &self,
+        method: &str,
+        path: &str,
+        body: Option<&str>,
+    ) -> Result<(u16, String), Failure> {
         let is_management = matches!(self.api, Api::Management(_));
         let mut errors = Vec::new();
         for (index, node) in self.nodes.iter().enumerate() {
@@ -69,13 +96,10 @@ impl ApiClient {
                     let (status, text) = (response.status.as_u16(), response.text());
                     access::check(status, &text)?;
                     let is_starting = status == 503 && KnownError::Starting.is_in(&text);
-                    match self.api {
-                        Api::Rest(_) => return read_rest(status, &text),
-                        _ if is_starting && index + 1 < self.nodes.len() => {
-                            errors.push(KnownError::Starting.to_string())
-                        }
-                        Api::Management(advice) => return read_answer(status, &text, advice),
+                    if !(is_management && is_starting && index + 1 < self.nodes.len()) {
+                        return Ok((status, text.into()));
                     }
+                    errors.push(KnownError::Starting.to_string());
                 }
                 Err(error) if error.is_unsent() || is_management && method == "GET" => {
                     errors.push(error.to_string())

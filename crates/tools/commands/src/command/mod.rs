@@ -35,6 +35,7 @@ mod restore;
 mod serve;
 mod show;
 mod status;
+mod test_kit;
 mod timer;
 pub(crate) mod tree;
 mod user_tasks;
@@ -103,6 +104,7 @@ impl tree::Command {
             Self::Delete(Delete::JobLimit(args)) => args.delete(cx),
             Self::Worker(args) => multi_threaded(args.run(cx)),
             Self::JobLimits(alias) => alias.command().run(cx),
+            Self::Test(command) => block_on(command.run(cx)),
             Self::Bench(args) => block_on(args.run(cx)),
             Self::Compat(Compat::Feel(args)) => block_on(args.run(cx)),
             Self::Exporters(args) => args.command().run(cx.format),

@@ -7,8 +7,8 @@ use clap::Subcommand;
 use super::{
     backup, bench, can, cluster, compat, completion, config, connectors, convert, create, delete,
     demo, deploy, evaluate, exporters, gateway, health, import, instances, job_limits, jobs, lint,
-    list, man, messages, migrate, modify, recover, resolve, restore, serve, show, status, timer,
-    user_tasks, worker,
+    list, man, messages, migrate, modify, recover, resolve, restore, serve, show, status, test_kit,
+    timer, user_tasks, worker,
 };
 use crate::connection::RestArgs;
 
@@ -123,6 +123,9 @@ pub(crate) enum Command {
     /// Aliases of the commands for job limits
     #[command(subcommand, hide = true)]
     JobLimits(JobLimitsAlias),
+    /// Assert, mock, report and measure coverage in tests of processes
+    #[command(subcommand)]
+    Test(test_kit::TestCommand),
     /// Benchmark a cluster's throughput and latency
     Bench(Box<bench::BenchArgs>),
     /// Run conformance tests against a Skep or Zeebe broker

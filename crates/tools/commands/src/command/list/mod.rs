@@ -25,10 +25,12 @@ pub(crate) enum ListCommand {
     /// List open incidents and their causes
     Incidents(incidents::IncidentsArgs),
     /// List open user tasks
+    #[command(visible_alias = "tasks")]
     UserTasks(user_tasks::UserTasksArgs),
     /// List running and ended process instances
     Instances(history::HistoryArgs),
     /// List jobs
+    #[command(mut_arg("name", |arg| arg.visible_alias("type")))]
     Jobs(history::HistoryArgs),
     /// List variables with their values
     Variables(history::HistoryArgs),

@@ -20,7 +20,7 @@ use crate::output::{
 };
 use crate::search::{Found, named, search, search_history, search_joins};
 
-pub(super) struct Instance {
+pub(in crate::command) struct Instance {
     instance: ProcessInstance,
     /// The instance as the server sent it.
     json: Value,
@@ -38,7 +38,11 @@ pub(super) struct Instance {
 
 impl Instance {
     /// Reads at most `max` rows of each section.
-    pub(super) async fn read(client: &Client, json: Value, max: usize) -> Result<Self, Failure> {
+    pub(in crate::command) async fn read(
+        client: &Client,
+        json: Value,
+        max: usize,
+    ) -> Result<Self, Failure> {
         let instance: ProcessInstance = typed(&json)?;
         let key = instance.process_instance_key;
         let own = json!({"processInstanceKey": key});
@@ -83,7 +87,7 @@ impl Instance {
         ]
     }
 
-    pub(super) fn json(&self) -> Value {
+    pub(in crate::command) fn json(&self) -> Value {
         let mut json = self.json.clone();
         let mut truncated = Vec::new();
         for (field, _, found) in self.sections() {
@@ -96,7 +100,7 @@ impl Instance {
         json
     }
 
-    pub(super) fn print_table(&self) -> Result<(), Failure> {
+    pub(in crate::command) fn print_table(&self) -> Result<(), Failure> {
         print_line(&printable(&self.title()))?;
         let (elements, joins) = (self.elements.rows()?, self.joins.rows()?);
         let elements: Vec<Value> =
@@ -144,7 +148,7 @@ impl Instance {
     }
 
     /// Reports on stderr what the output lacks and how to get it; fails if a partition did not respond.
-    pub(super) fn report_omissions(&self) -> Result<(), Failure> {
+    pub(in crate::command) fn report_omissions(&self) -> Result<(), Failure> {
         let truncated = self.sections().into_iter().filter(|(.., found)| found.is_truncated());
         let counts: Vec<String> = truncated
             .map(|(_, name, found)| {

@@ -10,7 +10,7 @@ use skep_rest_model::connectors::Connector;
 use skep_rest_model::search::Variable;
 use skep_terminal::http::typed;
 
-use self::instance::Instance;
+pub(super) use self::instance::Instance;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::hints::quoted;
