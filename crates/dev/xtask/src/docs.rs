@@ -5,14 +5,19 @@ mod constants;
 mod limits_page;
 mod links;
 mod markdown;
+mod shipped;
 mod site;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::nightly::{record, table};
+use crate::package::files;
 use crate::shell::{self, Outcome};
 use crate::workspace;
+
+/// Words in the README and the manual, apart from the reference and the ADRs: what one can read in an afternoon.
+const WORDS_MAX: usize = 45_000;
 
 /// Arguments of `cargo xtask docs`.
 #[derive(clap::Args)]
@@ -85,6 +90,30 @@ pub(crate) fn run(options: &Options) -> Outcome {
     site::build(&repository, &workspace::target()?.join("manual"))
 }
 
+/// Writes the manual, with the examples and models that it refers to, into a package's folder.
+pub(crate) fn ship(root: &Path, folder: &Path) -> Outcome {
+    let shipped = shipped::files(&Repository::read(root)?);
+    shipped.0.iter().try_for_each(|(path, content)| {
+        // The copy has the mode of the original.
+        files::copy(&root.join(path), &folder.join(path))?;
+        write(&folder.join(path), content)
+    })
+}
+
+fn excess_words(repository: &Repository) -> Option<String> {
+    let is_counted = |path: &str| match path.strip_prefix("docs/") {
+        Some(page) => !page.starts_with("reference/") && !page.starts_with("adr/"),
+        None => path == "README.md",
+    };
+    let pages = repository.texts().filter(|(path, _)| path.ends_with(".md") && is_counted(path));
+    let words: usize = pages.map(|(_, text)| text.split_whitespace().count()).sum();
+    (words > WORDS_MAX).then(|| {
+        format!(
+            "docs: {words} words, of at most {WORDS_MAX}; move exhaustive cases to docs/reference"
+        )
+    })
+}
+
 /// Path and expected content of each page that this task generates.
 fn generated(repository: &Repository) -> Result<[(&'static str, String); 3], String> {
     let text = |path| repository.text(path).ok_or_else(|| format!("{path} is missing"));
@@ -98,6 +127,7 @@ fn generated(repository: &Repository) -> Result<[(&'static str, String); 3], Str
 fn problems(repository: &Repository) -> Result<Vec<String>, String> {
     let mut problems = links::broken(repository);
     problems.extend(site::unlisted(repository));
+    problems.extend(excess_words(repository));
     for (path, page) in generated(repository)? {
         if repository.text(path) != Some(&page) {
             problems.push(format!("{path}: is stale; run `cargo xtask docs --fix`"));

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::process::Command;
 
-use super::{Contents, MODELS, files};
-use crate::shell;
+use super::{Contents, files};
+use crate::{docs, shell};
 
 /// Writes `skep-VERSION-MACHINE.tar.gz`.
 pub(crate) fn make(contents: &Contents) -> Result<PathBuf, String> {
@@ -15,9 +15,7 @@ pub(crate) fn make(contents: &Contents) -> Result<PathBuf, String> {
         files::copy(&work.join(path), &folder.join(path))?;
     }
     files::copy(&work.join("man"), &folder.join("man/man1"))?;
-    for path in ["README.md", "LICENSE"].into_iter().chain(MODELS) {
-        files::copy(&root.join(path), &folder.join(path))?;
-    }
+    docs::ship(root, &folder)?;
     let tar = dist.join(format!("{name}.tar"));
     shell::run(contents.tar(0).arg("-cf").arg(&tar).arg("-C").arg(work).arg(&name))?;
     shell::run(Command::new("gzip").arg("-n").arg(&tar))?;
