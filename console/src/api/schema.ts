@@ -16,6 +16,7 @@ export type AnySchema =
   | BatchOperationItem
   | BatchOperationState
   | BatchOperationType
+  | BatchSubject
   | BroadcastSignal
   | Broker
   | BrokerAddress
@@ -168,8 +169,10 @@ export type AnySchema =
   | Partition
   | PartitionBalance
   | PartitionRestoreStatus
+  | People
   | PermissionDecision
   | PermissionType
+  | Person
   | PlannedModeChange
   | PlannedRestore
   | Problem
@@ -651,6 +654,21 @@ export interface BatchOperation {
   operationsFailedCount: number;
   operationsCompletedCount: number;
   errors: unknown[];
+  /**
+   * A modification in which each instance has its own plan, made by the console. A Skep extension.
+   */
+  isCorrection: boolean;
+  /**
+   * The tenants and processes of its items, as far as the caller may read them. A Skep extension.
+   */
+  subjects: BatchSubject[];
+}
+export interface BatchSubject {
+  tenantId: string;
+  /**
+   * Null for decision instances, and for a process whose instances the caller may not read.
+   */
+  processDefinitionId: string | null;
 }
 export interface BatchOperationItem {
   batchOperationKey: string;
@@ -2646,6 +2664,25 @@ export interface OwnAuthorizations {
   page: Page;
   authorizationsEnabled: boolean;
 }
+export interface People {
+  /**
+   * Ordered by display name.
+   */
+  items: Person[];
+  hasMore: boolean;
+}
+export interface Person {
+  username: string;
+  displayName: string;
+  /**
+   * The name under which the person logs in at the identity provider, if that is not the username.
+   */
+  login: string | null;
+  /**
+   * Whether it is a stored user, and not only the profile of somebody who has logged in.
+   */
+  isStored: boolean;
+}
 export interface PermissionDecision {
   allowed: boolean;
   permission: string;
@@ -2911,6 +2948,14 @@ export interface Rights {
   permissions: {
     [k: string]: GrantedIds;
   };
+  /**
+   * People log in at an identity provider, so only those who have logged in are known.
+   */
+  hasIdentityProvider: boolean;
+  /**
+   * Users with passwords can be created.
+   */
+  storesUsers: boolean;
 }
 export interface Role {
   roleId: string;

@@ -506,3 +506,6 @@ pub const INVENTORY_DEFINITIONS_MAX: usize = 100_000;
 
 /// Activated jobs that a partition reports to a virtual clock: more than the workers of a test hold at once.
 pub const AGENDA_JOBS_MAX: usize = 1_000;
+
+/// Items of one correction. Its command has the plans of all, and a cancellation drops them in one step.
+pub const CORRECTIONS_MAX: usize = 1_000;

@@ -167,6 +167,12 @@ impl Feature {
     pub const TRACE_CONTEXT: Self =
         Self { name: "the trace context of an instance", level: FeatureLevel::V5 };
 
+    /// A batch operation with a plan for each item.
+    pub const CORRECTION: Self = Self { name: "a correction", level: FeatureLevel::V5 };
+
+    /// PROFILE records.
+    pub const PROFILES: Self = Self { name: "the profile of a person", level: FeatureLevel::V5 };
+
     /// A feature of level 2.
     #[must_use]
     pub const fn v2(name: &'static str) -> Self {
@@ -217,6 +223,7 @@ impl Payload {
             {
                 Some(Feature::ROLE_REVOCATION)
             }
+            _ if matches!(self, Self::Profile(..)) => Some(Feature::PROFILES),
             identity_payload!() | Self::IdentitySetup(..) => Some(Feature::ACCESS_CONTROL),
             Self::IdentityIndex(..) => Some(Feature::IDENTITY_INDEX),
             Self::JobPermit(JobPermitIntent::Transferred, _) => Some(Feature::PERMIT_TRANSFER),
@@ -258,6 +265,7 @@ impl Payload {
             Self::Retention(..) => Some(Feature::RETENTION),
             Self::ExpressionWarning(..) => Some(Feature::EXPRESSION_WARNINGS),
             Self::Form(_, it) if it.is_retained => Some(Feature::RETAINED_FORM),
+            Self::BatchOperationCreation(_, it) if it.is_correction => Some(Feature::CORRECTION),
             Self::BatchOperationCreation(intent, it)
                 if it.is_selecting || !matches!(intent, Create | Created) =>
             {

@@ -18,7 +18,8 @@ pub(crate) static EXAMPLES: LazyLock<Vec<Payload>> = LazyLock::new(|| {
 });
 
 /// Value types that are exported only when the settings say so: what the engine does for itself.
-const NOT_BY_DEFAULT: [ValueType; 17] = [
+const NOT_BY_DEFAULT: [ValueType; 18] = [
+    ValueType::Profile,
     ValueType::ExpressionWarning,
     ValueType::BusinessIdClaim,
     ValueType::DefinitionDrain,

@@ -500,3 +500,9 @@ pub(crate) const LATE_RESPONSE_US_MAX: u64 = 2_000_000;
 
 /// Bytes of an encrypted token, or of a report of webhook problems. Two large JWTs take a third of it.
 pub(crate) const CONNECTOR_STATE_BYTES_MAX: usize = 64 * 1024;
+
+/// Usernames in one lookup of display names: those of the largest page of a search.
+pub const PEOPLE_LOOKUP_MAX: usize = 1_000;
+
+/// People in the result of a search: what a picker or a page lists before the user types more.
+pub const PEOPLE_SEARCH_MAX: usize = 50;

@@ -90,5 +90,16 @@ responses! {
         pub operations_failed_count: i64,
         pub operations_completed_count: i64,
         pub errors: Vec<Value>,
+        /// A modification in which each instance has its own plan, made by the console. A Skep extension.
+        pub is_correction: bool,
+        /// The tenants and processes of its items, as far as the caller may read them. A Skep extension.
+        pub subjects: Vec<BatchSubject>,
+    }
+
+    #[derive(PartialEq, Eq, PartialOrd, Ord)]
+    pub struct BatchSubject {
+        pub tenant_id: String,
+        /// Null for decision instances, and for a process whose instances the caller may not read.
+        pub process_definition_id: Option<String>,
     }
 }

@@ -3,12 +3,57 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use serde_json::value::RawValue;
 
 use crate::instances::{CallHierarchyEntry, SequenceFlow};
+use crate::modification::{MigrationPlan, Modification};
 use crate::search::{SearchResult, WaitState};
-use crate::{Key, OrderedMap, Time, external};
+use crate::{Key, Object, OrderedMap, Time, external};
 
 requests! {
+    pub struct Corrections {
+        pub corrections: Vec<Correction>,
+    }
+
+    /// The changes to one call hierarchy. Either all of them are applied, or none.
+    pub struct Correction {
+        /// The item of the batch operation.
+        pub process_instance_key: Key,
+        /// All migrations are applied first, then all writes, then all modifications.
+        pub instances: Vec<CorrectedInstance>,
+    }
+
+    pub struct CorrectedInstance {
+        pub process_instance_key: Key,
+        /// Exactly these element instances have to be active inside it.
+        pub active_element_instance_keys: Vec<Key>,
+        /// The values that these scopes have to see. Null also matches a missing variable.
+        #[serde(default)]
+        pub expected: Vec<ScopeVariables>,
+        pub migration: Option<MigrationPlan>,
+        /// Local variables to set.
+        #[serde(default)]
+        pub writes: Vec<ScopeVariables>,
+        pub modification: Option<Modification>,
+    }
+
+    pub struct ScopeVariables {
+        pub scope_key: Key,
+        #[schemars(with = "Object")]
+        pub variables: Box<RawValue>,
+    }
+
+    #[derive(Default)]
+    pub struct PeopleQuery {
+        /// Looks up these usernames. Without it, the request is a search.
+        pub usernames: Option<Vec<String>>,
+        /// A part of a display name, a login or a username, in any case.
+        #[serde(default)]
+        pub text: String,
+        /// Only the members of this tenant.
+        pub tenant_id: Option<String>,
+    }
+
     #[derive(Default)]
     pub struct Watched {
         /// Comma-separated keys of process instances to watch.
@@ -94,6 +139,25 @@ responses! {
         #[schemars(with = "Vec<String>")]
         pub groups: GrantedIds,
         pub permissions: OrderedMap<String, GrantedIds>,
+        /// People log in at an identity provider, so only those who have logged in are known.
+        pub has_identity_provider: bool,
+        /// Users with passwords can be created.
+        pub stores_users: bool,
+    }
+
+    pub struct People {
+        /// Ordered by display name.
+        pub items: Vec<Person>,
+        pub has_more: bool,
+    }
+
+    pub struct Person {
+        pub username: String,
+        pub display_name: String,
+        /// The name under which the person logs in at the identity provider, if that is not the username.
+        pub login: Option<String>,
+        /// Whether it is a stored user, and not only the profile of somebody who has logged in.
+        pub is_stored: bool,
     }
 
     /// The data of a `change` event.

@@ -48,7 +48,7 @@ fn create(state: &mut State, value: &BatchOperationRecord, now_ms: i64) {
         Some(first_due_ms(value, now_ms))
     };
     let operation = BatchOperation {
-        record: BatchOperationRecord { item_keys: Vec::new(), ..value.clone() },
+        record: value.without_items(),
         items: u32::try_from(value.item_keys.len()).unwrap_or(u32::MAX),
         state: BatchState::Active as i32,
         due_ms: due_ms.unwrap_or_default(),
@@ -66,6 +66,12 @@ fn insert_items(state: &mut State, value: &BatchOperationRecord) {
     let key = value.batch_operation_key;
     for item in &value.item_keys {
         state.batch_operation_items.insert((key, *item), BatchOperationItem::default());
+    }
+    for correction in &value.corrections {
+        let item = (key, correction.process_instance_key);
+        state
+            .batch_operation_items
+            .update(&item, |it| it.correction = Some(correction.clone().into()));
     }
 }
 
@@ -122,7 +128,8 @@ pub(crate) fn apply_execution(
             let failed = !value.error_message.is_empty();
             for item in &value.item_keys {
                 let error_message = value.error_message.clone();
-                let row = BatchOperationItem { error_message, processed_ms: now_ms };
+                let row =
+                    BatchOperationItem { error_message, processed_ms: now_ms, correction: None };
                 state.batch_operation_items.insert((key, *item), row);
             }
             state.batch_operations.update(&key, |operation| {
@@ -175,6 +182,12 @@ fn end(state: &mut State, key: Key, last: BatchState, now_ms: i64) {
         // An ended operation stays in the state, and its variables may be large.
         operation.record.variables = bytes::Bytes::new();
     });
+    if state.batch_operations.expect(&key).record.is_correction {
+        let items = state.batch_operation_items.under(key);
+        for item in items.filter_map(|item, row| row.correction.is_some().then_some(*item)) {
+            state.batch_operation_items.update(&item, |it| it.correction = None);
+        }
+    }
 }
 
 /// Operations that ended long ago go with their items. Those of a large one are discarded by later commands.

@@ -18,6 +18,20 @@ pub(crate) fn check(
     subject: impl FnOnce() -> String,
 ) -> Result<(), Rejection> {
     let Some(Precondition { variables: expected }) = precondition else { return Ok(()) };
+    let Some(names) = changed(state, element_instance_key, expected)? else { return Ok(()) };
+    let reason = format!(
+        "Expected to complete {} with unchanged variables, but these differ from expectedVariables: {names}. Read them again.",
+        subject()
+    );
+    Err(Rejection::new(RejectionType::InvalidState, reason))
+}
+
+/// Names the variables that an element instance sees with other values than expected, if there are any.
+pub(crate) fn changed(
+    state: &State,
+    element_instance_key: Key,
+    expected: &Bytes,
+) -> Result<Option<String>, Rejection> {
     let invalid = |reason| Rejection::new(RejectionType::InvalidArgument, reason);
     if let Some(reason) = document::refusal(expected) {
         return Err(invalid(reason));
@@ -31,18 +45,10 @@ pub(crate) fn check(
         .filter(|(name, value)| !is_same(value, state.find_variable(&scopes, name)))
         .map(|(name, _)| format!("'{name}'"))
         .collect();
-    if changed.is_empty() {
-        return Ok(());
-    }
-    let names = match changed.split_at_checked(NAMED_MAX) {
+    Ok((!changed.is_empty()).then(|| match changed.split_at_checked(NAMED_MAX) {
         Some((named, more @ [_, ..])) => format!("{} and {} more", named.join(", "), more.len()),
         _ => changed.join(", "),
-    };
-    let reason = format!(
-        "Expected to complete {} with unchanged variables, but these differ from expectedVariables: {names}. Read them again.",
-        subject()
-    );
-    Err(Rejection::new(RejectionType::InvalidState, reason))
+    }))
 }
 
 /// Equality of JSON values: neither the order of members nor the spelling of a number counts.

@@ -14,9 +14,9 @@ use skep_protocol::{
 };
 
 use super::audit::ItemEntry;
-use super::batch_selection;
 use super::history_deletion::still_runs;
 use super::rejection::{Verdict, invalid_argument, invalid_state, not_a_command, not_found};
+use super::{batch_selection, correction};
 use crate::behavior::{definition_history, distribute};
 use crate::context::Context;
 use crate::limits::{BATCH_ITEMS_DISCARDED_MAX, BATCH_ITEMS_MAX, BATCH_OPERATION_ITEMS_MAX};
@@ -56,7 +56,7 @@ pub(super) fn start(
     item_keys.dedup();
     let value = BatchOperationRecord { batch_operation_key: key, item_keys, ..value.clone() };
     begin(context, &value);
-    let created = BatchOperationRecord { item_keys: Vec::new(), ..value.clone() };
+    let created = value.without_items();
     let others = context.others();
     let create = Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, value);
     distribute::start(context, key, &create, &others);
@@ -65,6 +65,9 @@ pub(super) fn start(
 }
 
 fn refusal(value: &BatchOperationRecord) -> Option<String> {
+    if value.is_correction || !value.corrections.is_empty() {
+        return correction::refusal(value);
+    }
     let lacks_plan = match value.batch_operation_type() {
         BatchOperationType::Unspecified => {
             return Some(
@@ -109,6 +112,7 @@ fn begin(context: &mut Context<'_>, value: &BatchOperationRecord) {
         value.rate_slot = count(partitions.range(..own).count());
     }
     value.item_keys.retain(|key| partition_of(*key) == own);
+    value.corrections.retain(|it| partition_of(it.process_instance_key) == own);
     let key = value.batch_operation_key;
     if value.is_selecting {
         value.deadline_ms = batch_selection::deadline_ms(context, key);
@@ -122,6 +126,9 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command) -> Verdict {
     let key = command.key;
     match context.state.batch_operations.get(&key) {
         Some(it) if it.record.is_selecting => batch_selection::time_out(context, &it)?,
+        Some(it) if it.is(BatchState::Active) && it.record.is_correction => {
+            execute_correction(context, command, &it);
+        }
         Some(it) if it.is(BatchState::Active) => execute_slice(context, key, &it),
         None if context
             .state
@@ -139,7 +146,8 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command) -> Verdict {
     Ok(())
 }
 
-fn execute_slice(context: &mut Context<'_>, key: Key, operation: &BatchOperation) {
+/// Writes EXECUTING for the next items, and returns them.
+fn begin_slice(context: &mut Context<'_>, key: Key, operation: &BatchOperation) -> Vec<Key> {
     let items = next_items(context, key, operation);
     let executing =
         BatchOperationRecord { item_keys: items.clone(), ..progress(operation, String::new()) };
@@ -147,7 +155,30 @@ fn execute_slice(context: &mut Context<'_>, key: Key, operation: &BatchOperation
         key,
         Payload::BatchOperationExecution(BatchOperationExecutionIntent::Executing, executing),
     );
-    for item in items {
+    items
+}
+
+/// A correction has one item per command, so that a rejected step can roll back the earlier ones.
+fn execute_correction(context: &mut Context<'_>, command: &Command, operation: &BatchOperation) {
+    let (key, effects) = (command.key, context.outcome.effects.len());
+    if let Some(item) = begin_slice(context, key, operation).pop() {
+        let plan = context.state.batch_operation_items.expect(&(key, item)).correction;
+        let plan = plan.expect("an item keeps its plan until its turn");
+        let failure = correction::apply(context, &operation.record, &plan).err();
+        if let Some(reason) = &failure {
+            context.take_back(effects);
+            context.begin(command);
+            begin_slice(context, key, operation);
+            let command = command_for(&operation.record, item);
+            ItemEntry::begin(context, &operation.record, &command).write(context, Some(reason));
+        }
+        finish_item(context, operation, item, failure.unwrap_or_default());
+    }
+    complete_if_done(context, key);
+}
+
+fn execute_slice(context: &mut Context<'_>, key: Key, operation: &BatchOperation) {
+    for item in begin_slice(context, key, operation) {
         let refused = execute_item(context, &operation.record, item);
         finish_item(context, operation, item, refused.unwrap_or_default());
     }
@@ -305,7 +336,8 @@ fn add_retries(context: &mut Context<'_>, incident: Key) -> Option<String> {
 
 fn next_items(context: &Context<'_>, key: Key, operation: &BatchOperation) -> Vec<Key> {
     let rate = i64::from(operation.record.items_per_second);
-    let most = if operation.one_by_one { 1 } else { BATCH_ITEMS_MAX };
+    let most =
+        if operation.one_by_one || operation.record.is_correction { 1 } else { BATCH_ITEMS_MAX };
     let (own, total) = operation.share();
     let count = if rate == 0 {
         most
@@ -450,7 +482,7 @@ pub(super) fn write_change(context: &mut Context<'_>, key: Key, intent: Intent) 
 }
 
 /// Processes the command of an item. Returns the reason if it was rejected.
-fn process_item(context: &mut Context<'_>, command: &Command) -> Option<String> {
+pub(super) fn process_item(context: &mut Context<'_>, command: &Command) -> Option<String> {
     let mut command = command.clone();
     target::inherit_tenant(&context.state, &mut command);
     context.nested(|context| super::process(context, &command))

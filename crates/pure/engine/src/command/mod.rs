@@ -12,6 +12,7 @@ mod business_id;
 pub(crate) mod checkpoint;
 mod claim;
 mod conditional;
+mod correction;
 mod creation;
 mod decision_evaluation;
 pub(crate) mod deployment;

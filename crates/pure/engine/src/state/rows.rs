@@ -129,6 +129,8 @@ skep_protocol::messages! {
         pub(crate) error_message: String = 1,
         /// When it had its turn, epoch milliseconds; 0 when it has not had one.
         pub(crate) processed_ms: i64 = 2,
+        /// Its own plan, until it has had its turn or the operation is canceled.
+        pub(crate) correction: Option<Box<skep_protocol::Correction>> = 3,
     }
 
     /// How far a user task is.

@@ -17,7 +17,14 @@ impl IdentityRecord {
         if entity_type == EntityType::Authorization {
             return self.validate_authorization();
         }
-        check_id(entity_type, &self.id)?;
+        if entity_type == EntityType::Profile {
+            // An identity provider chooses the id, as for a member.
+            Self::default()
+                .with_member(EntityType::User, &self.id)
+                .validate_member(&[EntityType::User])?;
+        } else {
+            check_id(entity_type, &self.id)?;
+        }
         if self.is_membership() {
             return self.validate_member(entity_type.member_types());
         }

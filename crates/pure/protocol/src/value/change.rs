@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::fields::Field;
-use crate::{JobRecord, Key};
+use crate::{JobRecord, Key, VariableDocumentRecord};
 
 crate::records! {
     /// Variables for one scope of an activated element.
@@ -202,6 +202,36 @@ crate::records! {
         pub deadline_ms: i64 = 17 [internal],
         /// APPENDED: the items that this partition has now.
         pub item_count: u32 = 18 [internal],
+        /// A modification in which each item has its own plan.
+        pub is_correction: bool = 19 [internal],
+        /// CREATE and CREATED of a correction: the plans.
+        pub corrections: Vec<Correction> = 20 [hidden],
+    }
+
+    /// The changes to one call hierarchy. Either all of them are applied, or none.
+    #[no_export]
+    pub struct Correction {
+        /// The item of the batch operation.
+        pub process_instance_key: Key = 1,
+        /// The process instances that it depends on or changes.
+        pub instances: Vec<CorrectedInstance> = 2,
+    }
+
+    /// The state in which a correction expects a process instance, and its changes.
+    #[no_export]
+    pub struct CorrectedInstance {
+        /// The process instance.
+        pub process_instance_key: Key = 1,
+        /// Expected: exactly these element instances are active inside it.
+        pub active_keys: Vec<Key> = 2,
+        /// Expected: the variables that these scopes see. Null also matches a missing variable.
+        pub expected: Vec<VariableDocumentRecord> = 3,
+        /// Applied first, in all instances.
+        pub migration: Option<Box<ProcessInstanceMigrationRecord>> = 4,
+        /// Applied second.
+        pub writes: Vec<VariableDocumentRecord> = 5,
+        /// Applied last.
+        pub modification: Option<Box<ProcessInstanceModificationRecord>> = 6,
     }
 
     /// A process instance that an evaluation of conditions started.
@@ -225,6 +255,14 @@ crate::records! {
         pub started: Vec<StartedInstance> = 3 [name = "processInstances"],
         /// Tenant; empty means the default one.
         pub tenant_id: String = 4 [tenant],
+    }
+}
+
+impl BatchOperationRecord {
+    /// The same without its items and their plans.
+    #[must_use]
+    pub fn without_items(&self) -> Self {
+        Self { item_keys: Vec::new(), corrections: Vec::new(), ..self.clone() }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Identity data: users, groups, roles, mapping rules, tenants, their members, and authorizations.
 //!
-//! The six value types share one record and one set of intents. [`Payload::identity`] reads any of them.
+//! The seven value types share one record and one set of intents. [`Payload::identity`] reads any of them.
 
 use std::fmt;
 
@@ -19,6 +19,8 @@ crate::records! {
         MappingRule = 5,
         Tenant = 6,
         Authorization = 7,
+        /// The name of somebody who has logged in at an identity provider. It grants nothing.
+        Profile = 8,
     }
 
     /// A salted password hash. `Debug` and exports never show it.
@@ -50,7 +52,7 @@ crate::records! {
         pub member_id: String = 5,
         /// The display name.
         pub name: String = 6,
-        /// Of a group, role or tenant.
+        /// Of a group, role or tenant. Of a profile: the login at the identity provider.
         pub description: String = 7,
         /// Of a user.
         pub email: String = 8,
@@ -84,6 +86,8 @@ crate::records! {
         pub excludes_token_groups: bool = 22,
         /// In a command of a test server's reset: the last administrator may be removed.
         pub allows_no_administrator: bool = 23,
+        /// Of a profile: the person's tenants at the last login.
+        pub tenant_ids: Vec<String> = 24,
     }
 
     /// Intents of IDENTITY_SETUP. SET_UP creates the first administrator for a client, BOOTSTRAP for a broker if there is
@@ -120,6 +124,7 @@ impl EntityType {
             Self::MappingRule => ["mapping rule", "mappingRuleId"],
             Self::Tenant => ["tenant", "tenantId"],
             Self::Authorization => ["authorization", "authorizationKey"],
+            Self::Profile => ["profile", "username"],
         }
     }
 
@@ -255,6 +260,7 @@ identity_values! {
     MappingRule MappingRuleRecord,
     Tenant TenantRecord,
     Authorization AuthorizationRecord,
+    Profile ProfileRecord,
 }
 
 /// A pattern for the payloads that [`Payload::identity`](crate::Payload::identity) reads.
@@ -267,6 +273,7 @@ macro_rules! identity_payload {
             | $crate::Payload::MappingRule(..)
             | $crate::Payload::Tenant(..)
             | $crate::Payload::Authorization(..)
+            | $crate::Payload::Profile(..)
     };
 }
 
@@ -287,6 +294,7 @@ impl<const TYPE: i32> Fields for IdentityValue<TYPE> {
             EntityType::Group => "groupKey",
             EntityType::Role => "roleKey",
             EntityType::Tenant => "tenantKey",
+            EntityType::Profile => "profileKey",
             _ => "mappingRuleKey",
         };
         see(key_field, Field::Key(it.key));
@@ -294,6 +302,7 @@ impl<const TYPE: i32> Fields for IdentityValue<TYPE> {
         see("name", Field::Text(&it.name));
         match entity_type {
             EntityType::User => see("email", Field::Text(&it.email)),
+            EntityType::Profile => see("tenantIds", Field::Texts(&it.tenant_ids)),
             EntityType::MappingRule => {
                 see("claimName", Field::Text(&it.claim_name));
                 see("claimValue", Field::Text(&it.claim_value));

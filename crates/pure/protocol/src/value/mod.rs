@@ -137,6 +137,7 @@ crate::payload::payloads! {
     220 MessageImport "MESSAGE_IMPORT" owned MessageImportIntent Box<MessageImportRecord>,
     221 Retention "RETENTION" shared RetentionIntent RetentionRecord,
     222 ExpressionWarning "EXPRESSION_WARNING" owned ExpressionWarningIntent ExpressionWarningRecord,
+    223 Profile "PROFILE" shared IdentityIntent ProfileRecord,
     230 JobPermit "JOB_PERMIT" owned JobPermitIntent JobPermitRecord,
     240 SecretReference "SECRET_REFERENCE" owned SecretReferenceIntent SecretReferenceRecord,
     241 AgentDefinition "AGENT_DEFINITION" owned AgentDefinitionIntent AgentDefinitionRecord,

@@ -10,6 +10,8 @@ row! {
     state: u8,
     items: u32 = u32::try_from(operation.item_keys.len()).ok(),
     started: i64, ended: i64, actor_id: String, actor_is_client: bool,
+    #[added = "INTEGER"] is_correction: bool = operation.is_correction,
+    #[added = "TEXT"] subjects: String,
 }
 
 row! {
@@ -44,6 +46,8 @@ pub const BATCH_OPERATIONS: Entity = Entity {
         .restricted("(SELECT count(*) FROM batch_item WHERE operation = b.key AND processed IS NULL AND $)"),
         text("actor_id", "b.actor_id"),
         boolean("actor_is_client", "b.actor_is_client"),
+        boolean("is_correction", "b.is_correction"),
+        text("subjects", "b.subjects"),
     ],
     of_its_partition: &[],
     is_everywhere: false,

@@ -52,7 +52,9 @@ struct Begun {
 /// Begins the entry of a command, while the entity that it names still exists.
 pub(crate) fn draft(context: &Context<'_>, command: &Command) -> Option<Draft> {
     let payload = &command.payload;
-    let is_identity = payload.identity().is_some() || matches!(payload, Payload::IdentitySetup(..));
+    // A login has its own entry, so the profile that it writes needs none.
+    let is_identity = payload.identity().is_some() && !matches!(payload, Payload::Profile(..))
+        || matches!(payload, Payload::IdentitySetup(..));
     if command.caller.rights().is_none() && !is_identity || is_of_selection(payload) {
         return None;
     }
@@ -356,7 +358,9 @@ fn describe_identity(entry: &mut AuditRecord, intent: IdentityIntent, row: &Iden
         IdentityIntent::RemoveEntity => "UNASSIGN",
         other => other.name(),
     };
-    entry.entity_type = row.entity_type().name().to_owned();
+    let is_profile = row.entity_type() == EntityType::Profile;
+    entry.entity_type =
+        if is_profile { EntityType::User } else { row.entity_type() }.name().to_owned();
     entry.action = format!("{operation_type}_{}", entry.entity_type).to_lowercase();
     entry.operation_type = operation_type.to_owned();
     entry.entity_key.clone_from(&row.id);

@@ -76,9 +76,12 @@ impl Change<'_> {
         if row.entity_type() != EntityType::Authorization && state.has_identity(row) {
             return Err(self.rejection(RejectionType::AlreadyExists, "it already exists"));
         }
-        if state.identity_summary().rows >= IDENTITY_ROWS_MAX {
+        // Logins must not use up the rows that administrators need.
+        let is_profile = row.entity_type() == EntityType::Profile;
+        let rows_max = if is_profile { IDENTITY_ROWS_MAX / 2 } else { IDENTITY_ROWS_MAX };
+        if state.identity_summary().rows >= rows_max {
             let but = format!(
-                "there are {IDENTITY_ROWS_MAX} entities, memberships and authorizations, which is the limit"
+                "there are {rows_max} entities, memberships and authorizations, which is the limit"
             );
             return Err(self.rejection(RejectionType::InvalidState, &but));
         }

@@ -121,6 +121,11 @@ impl Authenticator {
 
     pub(super) fn succeed(&self, who: &Principal, attempt: Attempt) {
         self.record(Some(who), attempt, Outcome::Success);
+        // A token without a name may be that of a service.
+        let has_name = who.claims.as_ref().is_some_and(|it| it["name"].is_string());
+        if has_name || attempt.method == Method::Oidc {
+            self.0.gateway.remember_person(who);
+        }
     }
 
     /// Records a failure, and returns the error for the caller.

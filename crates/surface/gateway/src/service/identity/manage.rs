@@ -26,7 +26,7 @@ pub(crate) struct IdentityAccess {
 pub(crate) fn access_of(entity_type: EntityType) -> IdentityAccess {
     use Operation::*;
     let (resource, [create, get, search, update, delete]) = match entity_type {
-        EntityType::User | EntityType::Client | EntityType::Unspecified =>
+        EntityType::User | EntityType::Profile | EntityType::Client | EntityType::Unspecified =>
             (ResourceType::User, [CreateUser, GetUser, SearchUsers, UpdateUser, DeleteUser]),
         EntityType::Group => (ResourceType::Group, [CreateGroup, GetGroup, SearchGroups, UpdateGroup, DeleteGroup]),
         EntityType::Role => (ResourceType::Role, [CreateRole, GetRole, SearchRoles, UpdateRole, DeleteRole]),
@@ -101,6 +101,12 @@ impl Scope {
                           Create the user at the identity provider, and assign roles to the username";
             return Err(GatewayError::forbidden(reason));
         }
+        if intent == IdentityIntent::Delete && row.entity_type() == EntityType::User {
+            // Boxed, because it calls this function.
+            if let Some(profile) = Box::pin(self.delete_profile(&row.id)).await? {
+                return Ok(profile);
+            }
+        }
         if let Some(password) = password {
             row.password_hash = password.hash().await?;
         }
@@ -121,7 +127,7 @@ impl Gateway {
         self.identity_replica().options.get().is_some_and(|it| !it.excludes_token_groups)
     }
 
-    pub(super) fn excludes_stored_users(&self) -> bool {
+    pub(crate) fn excludes_stored_users(&self) -> bool {
         self.identity_replica().options.get().is_some_and(|it| it.excludes_stored_users)
     }
 

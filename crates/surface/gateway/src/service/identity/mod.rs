@@ -9,6 +9,7 @@
 //! | `rights_cache` | resolved rights, until the data changes |
 //! | `replica` | follows partition 1, and fails closed without it |
 //! | `manage` | changes by clients |
+//! | `people` | display names |
 //! | `explain` | why a principal has a permission, or lacks it |
 //! | `setup` | configured data and the first administrator |
 //! | `restore` | returns to a snapshot, between two tests |
@@ -17,6 +18,7 @@
 mod directory;
 mod explain;
 mod manage;
+mod people;
 mod replica;
 mod resolve;
 mod restore;

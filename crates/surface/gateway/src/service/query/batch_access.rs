@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use skep_protocol::access::{Ids, Permission};
-use skep_protocol::{BatchOperationType, Key, permission};
+use skep_protocol::{BatchOperationType, CorrectedInstance, Correction, Key, permission};
 use skep_view::entity::{INCIDENTS, PROCESS_DEFINITIONS, PROCESS_INSTANCES};
 
 use super::{ViewSearch, parse_row};
@@ -74,6 +74,46 @@ impl Scope {
             (Ids::Only(one), Ids::Only(other)) => one.intersection(&other).cloned().collect(),
         };
         Ok(self.with_permission(read, definitions))
+    }
+
+    /// Checks that the caller may make every change of these corrections.
+    pub(crate) async fn authorize_corrections(&self, corrections: &[Correction]) -> Result<()> {
+        let instances = || corrections.iter().flat_map(|it| &it.instances);
+        let keys = |has: fn(&CorrectedInstance) -> bool| {
+            instances().filter(move |it| has(it)).map(|it| it.process_instance_key)
+        };
+        let creation = permissions(BatchOperationType::ModifyProcessInstance).0;
+        if self.ids(permission!(Batch: Create)) != Ids::All && self.ids(creation) != Ids::All {
+            return Err(forbidden(creation));
+        }
+        let items = corrections.iter().map(|it| it.process_instance_key);
+        self.require_on_instances(READ, keys(|_| true).chain(items).collect()).await?;
+        let updated = keys(|it| it.migration.is_some() || !it.writes.is_empty());
+        self.require_on_instances(UPDATE, updated.collect()).await?;
+        let modify = permission!(ProcessDefinition: ModifyProcessInstance);
+        self.require_on_instances(modify, keys(|it| it.modification.is_some()).collect()).await?;
+        let targets = instances().filter_map(|it| it.migration.as_ref());
+        for target in BTreeSet::from_iter(targets.map(|it| it.target_process_definition_key)) {
+            self.migration_tenant(target).await?;
+        }
+        Ok(())
+    }
+
+    /// Checks a permission on each of these process instances. They have to be in the caller's tenants.
+    async fn require_on_instances(
+        &self,
+        permission: Permission,
+        keys: BTreeSet<Key>,
+    ) -> Result<()> {
+        let scope = self.with_permission(READ, self.ids(permission));
+        if keys.is_empty() || scope.restriction(PROCESS_INSTANCES.access).is_none() {
+            return Ok(());
+        }
+        let count = keys.len();
+        let search = ViewSearch::of_keys(&PROCESS_INSTANCES, "processInstanceKey", keys)?;
+        let is_permitted = self.ids(permission) != Ids::None
+            && scope.keys_in_view(&search, count).await?.len() == count;
+        if is_permitted { Ok(()) } else { Err(forbidden(permission)) }
     }
 
     /// Checks the right to migrate to a process definition, and returns its tenant; `None` if the caller is unrestricted.

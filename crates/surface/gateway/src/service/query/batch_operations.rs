@@ -1,10 +1,10 @@
 //! Batch operations. Each partition tracks its own items, and the gateway adds up the parts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 use skep_broker_api::read::{BatchOperation, BatchOperationField as Of};
-use skep_protocol::Key;
+use skep_protocol::{Key, permission};
 use skep_rest_model::batch_operations as model;
 use skep_search::{Field, FieldKind as Kind, Test, Value};
 use skep_view::entity::{BATCH_OPERATIONS, BATCH_STATES, BATCH_TYPES};
@@ -28,7 +28,22 @@ pub(crate) const FIELDS: &[Field] = &[
     Field::new("actorId", Of::ActorId as i32, Kind::Text),
 ];
 
-fn json(operation: &BatchOperation) -> Json {
+/// What only the view knows of an operation.
+#[derive(Default)]
+struct Details {
+    is_correction: bool,
+    /// Tenant and process id.
+    subjects: BTreeSet<(String, Option<String>)>,
+}
+
+/// Operations in the order of their keys, and the details of each.
+type Operations = (Vec<BatchOperation>, BTreeMap<Key, Details>);
+
+fn json(operation: &BatchOperation, details: &Details) -> Json {
+    let subject = |(tenant_id, process_definition_id)| model::BatchSubject {
+        tenant_id,
+        process_definition_id,
+    };
     Json::of(&model::BatchOperation {
         batch_operation_key: operation.key.into(),
         state: operation.state.clone(),
@@ -41,6 +56,8 @@ fn json(operation: &BatchOperation) -> Json {
         operations_failed_count: saturate(operation.failed),
         operations_completed_count: saturate(operation.completed),
         errors: Vec::new(),
+        is_correction: details.is_correction,
+        subjects: details.subjects.iter().cloned().map(subject).collect(),
     })
 }
 
@@ -53,30 +70,48 @@ impl Scope {
             .iter()
             .find(|it| it.field == Of::BatchOperationKey as i32 && it.test() == Test::In);
         let keys = by_key.map(|it| it.operands.clone());
-        let mut operations = self.operations_with(keys).await?;
+        let (mut operations, details) = self.operations_with(keys).await?;
         let filter = query.filter();
         operations.retain(|operation| filter.matches(operation));
-        Ok(Page::of_rows(&query, operations, json))
+        Ok(Page::of_rows(&query, operations, |it| json(it, &details[&it.key])))
     }
 
     pub(crate) async fn batch(&self, key: i64) -> Result<Json> {
-        let found = self.operations_with(Some(vec![key.into()])).await?;
+        let (found, details) = self.operations_with(Some(vec![key.into()])).await?;
         let missing = || not_found("a batch operation", key.max(0), DELETED_WITH_HISTORY);
-        found.last().map(json).ok_or_else(missing)
+        found.last().map(|it| json(it, &details[&it.key])).ok_or_else(missing)
     }
 
     /// The operations with these keys, or all.
-    async fn operations_with(&self, keys: Option<Vec<Value>>) -> Result<Vec<BatchOperation>> {
+    async fn operations_with(&self, keys: Option<Vec<Value>>) -> Result<Operations> {
         let by_key = keys.map(|keys| one_of(0, keys));
         let mut operations: BTreeMap<Key, BatchOperation> = BTreeMap::new();
+        let mut details: BTreeMap<Key, Details> = BTreeMap::new();
         for part in self.all_in_view(&BATCH_OPERATIONS, by_key.into_iter().collect()).await? {
-            let part = read_part(&part)?;
+            let part: Part = parse_row(&part)?;
+            let of_operation = details.entry(part.key).or_default();
+            of_operation.is_correction |= part.is_correction;
+            of_operation.subjects.extend(self.readable_subjects(&part)?);
+            let part = BatchOperation::from(part);
             match operations.get_mut(&part.key) {
                 Some(operation) => add(operation, &part),
                 None => drop(operations.insert(part.key, part)),
             }
         }
-        Ok(operations.into_values().collect())
+        Ok((operations.into_values().collect(), details))
+    }
+
+    fn readable_subjects(&self, part: &Part) -> Result<Vec<(String, Option<String>)>> {
+        // Release 0.1.4 has recorded none.
+        let subjects =
+            part.subjects.as_deref().filter(|it| !it.is_empty()).map(parse_row).transpose()?;
+        let mut subjects: Vec<(String, Option<String>)> = subjects.unwrap_or_default();
+        if let Some(rights) = self.rights() {
+            subjects.retain(|(tenant_id, _)| rights.has_tenant(tenant_id));
+            let read = permission!(ProcessDefinition: ReadProcessInstance);
+            subjects.iter_mut().for_each(|(_, id)| drop(id.take_if(|id| !rights.allows(read, id))));
+        }
+        Ok(subjects)
     }
 }
 
@@ -95,22 +130,28 @@ struct Part {
     actor_id: String,
     #[serde(default)]
     actor_is_client: bool,
+    #[serde(default)]
+    is_correction: bool,
+    /// A JSON array of pairs.
+    #[serde(default)]
+    subjects: Option<String>,
 }
 
-fn read_part(json: &str) -> Result<BatchOperation> {
-    let part: Part = parse_row(json)?;
-    Ok(BatchOperation {
-        key: part.key,
-        operation_type: part.operation_type,
-        state: part.state,
-        started_ms: part.started_ms,
-        ended_ms: part.ended_ms,
-        total: part.total,
-        completed: part.total.saturating_sub(part.failed + part.waiting),
-        failed: part.failed,
-        actor_id: part.actor_id,
-        actor_is_client: part.actor_is_client,
-    })
+impl From<Part> for BatchOperation {
+    fn from(part: Part) -> Self {
+        Self {
+            key: part.key,
+            operation_type: part.operation_type,
+            state: part.state,
+            started_ms: part.started_ms,
+            ended_ms: part.ended_ms,
+            total: part.total,
+            completed: part.total.saturating_sub(part.failed + part.waiting),
+            failed: part.failed,
+            actor_id: part.actor_id,
+            actor_is_client: part.actor_is_client,
+        }
+    }
 }
 
 /// Adds another partition's share. An operation ends when its last share does.

@@ -4,6 +4,7 @@
 
 mod changes;
 mod cluster;
+mod corrections;
 mod download;
 mod files;
 mod forms;

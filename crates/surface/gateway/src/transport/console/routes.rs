@@ -1,12 +1,14 @@
 //! Every route of the console.
 
+use skep_rest_model::batch_operations::CreatedBatchOperation;
 use skep_rest_model::console::{
-    ClusterPage, Documentation, InstancePage, LintReport, Rates, Rights,
+    ClusterPage, Documentation, InstancePage, LintReport, People, Rates, Rights,
 };
 use skep_rest_model::resources::Form;
 
 use super::{
-    changes, cluster, download, files, forms, instance, lint, rates, redirects, rights, tasks,
+    changes, cluster, corrections, download, files, forms, instance, lint, rates, redirects,
+    rights, tasks,
 };
 use crate::service::Operation as Op;
 use crate::transport::http::route::{CSV_VARIABLE, tagged};
@@ -22,6 +24,10 @@ pub(crate) fn routes() -> Vec<Route> {
         scoped("GET /console/api/cluster", "Get brokers, exporters and workers", Op::ReadCluster, cluster::cluster)
             .returns::<ClusterPage>(),
         scoped("GET /console/api/rights", "Get the caller's rights", Op::GetCaller, rights::rights).returns::<Rights>(),
+        scoped("POST /console/api/people", "Look up or search the display names of people", Op::GetCaller, rights::people)
+            .returns::<People>(),
+        scoped("POST /console/api/corrections", "Correct process instances, each atomically", Op::CreateBatch,
+            corrections::create).returns::<CreatedBatchOperation>(),
         scoped("POST /console/api/lint", "Validate a model without deploying it", Op::LintResource, lint::lint)
             .returns::<LintReport>().errors(&[501]),
         route("GET /console/api/forms/latest", "Get the latest version of a form, if there is one", forms::latest)

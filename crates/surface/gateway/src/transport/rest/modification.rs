@@ -83,21 +83,29 @@ pub(super) async fn modify(
     Query(query): Query<DryRun>,
     Body(request): Body<Modification>,
 ) -> Result<()> {
-    let record = ProcessInstanceModificationRecord {
+    let reference = request.operation_reference.0;
+    let record =
+        ProcessInstanceModificationRecord { dry_run: query.dry_run, ..modification(request)? };
+    scope.modify_instance(key, reference, record).await
+}
+
+pub(in crate::transport) fn modification(
+    request: Modification,
+) -> Result<ProcessInstanceModificationRecord> {
+    Ok(ProcessInstanceModificationRecord {
         activate_instructions: all(request.activate_instructions, |it| {
             let ancestor = it.ancestor_element_instance_key;
             activation(it.element_id, ancestor, it.variable_instructions)
         })?,
         terminate_instructions: all(request.terminate_instructions, termination)?,
         move_instructions: all(request.move_instructions, move_instruction)?,
-        dry_run: query.dry_run,
         ..ProcessInstanceModificationRecord::default()
-    };
-    let reference = request.operation_reference.0;
-    scope.modify_instance(key, reference, record).await
+    })
 }
 
-pub(super) fn migration(plan: MigrationPlan) -> Result<ProcessInstanceMigrationRecord> {
+pub(in crate::transport) fn migration(
+    plan: MigrationPlan,
+) -> Result<ProcessInstanceMigrationRecord> {
     let read = |it: Mapping| mapping(it.source_element_id, it.target_element_id);
     let mapping_instructions: Vec<MappingInstruction> = all(Some(plan.mapping_instructions), read)?;
     Ok(ProcessInstanceMigrationRecord {
