@@ -1,7 +1,7 @@
 //! `cargo xtask install-test`: runs the README's build commands, which are too slow for `cargo xtask test`.
 //!
 //! A fresh clone has to run the demo. The binaries from the archive and from `cargo install --git` have to run the
-//! demo, pass the `manual` test, which runs the README and the tutorial, and serve the console.
+//! demo, pass the `manual` test, which runs the README and the tutorials, and serve the console.
 
 use std::fs;
 use std::path::Path;

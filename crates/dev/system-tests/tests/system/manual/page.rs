@@ -14,7 +14,7 @@ pub(crate) struct Page {
 }
 
 impl Page {
-    /// Rejects any other kind of fenced block, so that none escapes the test.
+    /// Skips diagrams and rejects any other kind of fenced block, so that none escapes the test.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let mut page = Self { blocks: Vec::new(), mentions: Vec::new() };
         let mut lines = (1..).zip(text.lines());
@@ -36,6 +36,7 @@ impl Page {
                 ("text", Some(block)) if follows_commands => {
                     block.output = body.map(str::to_owned).collect();
                 }
+                ("mermaid", _) => body.for_each(drop),
                 _ => return Err(format!("line {number}: expected an sh block or its output")),
             }
             follows_commands = language == "sh";

@@ -1,8 +1,8 @@
-//! The reader's terminals: a temporary directory laid out like a built clone, and a clean environment.
+//! The reader's terminals: a temporary directory and a clean environment.
 
 use std::ffi::OsString;
 use std::os::unix::fs::symlink;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -30,14 +30,16 @@ pub(crate) struct Terminal {
 }
 
 impl Terminal {
-    /// `skep` is not on the `PATH` until the page puts it there.
-    pub(crate) fn new(name: &str, binary: &Path, models: &Path) -> Self {
+    /// Links each of `files` into an empty directory. `skep` is not on the `PATH` until the page puts it there.
+    pub(crate) fn new(name: &str, files: &[(PathBuf, &str)]) -> Self {
         let directory =
             std::env::temp_dir().join(format!("skep-manual-{name}-{}", std::process::id()));
-        std::fs::create_dir_all(directory.join("target/debug")).expect("a temporary directory");
-        for (original, link) in [(binary, "target/debug/skep"), (models, "models")] {
+        for (original, link) in files {
+            let link = directory.join(link);
+            let parent = link.parent().expect("the link is in the directory");
+            std::fs::create_dir_all(parent).expect("a temporary directory");
             let original = original.canonicalize().expect("the binary and the models exist");
-            symlink(original, directory.join(link)).expect("the directory is writable");
+            symlink(original, link).expect("the directory is writable");
         }
         Self { directory, path: "/usr/bin:/bin:/usr/sbin:/sbin".into(), server: None }
     }
@@ -89,7 +91,7 @@ impl Terminal {
     }
 
     async fn execute(&self, line: &str, script: &str) -> String {
-        let mut command = self.shell(script);
+        let mut command = self.shell(&self.with_actual_ports(script));
         for (index, variable) in ADDRESS_VARIABLES.into_iter().enumerate() {
             let address = self.server.as_ref().map(|server| server.addresses[index].as_str());
             command.env(variable, address.unwrap_or(NO_ADDRESS));
@@ -100,6 +102,15 @@ impl Terminal {
         assert!(output.status.success(), "`{line}` failed ({}):\n{stdout}{stderr}", output.status);
         assert_eq!(facts::warning(&stderr), None, "`{line}` printed a warning:\n{stderr}");
         stdout
+    }
+
+    /// Replaces the default REST and management ports, also in the files that a page writes.
+    fn with_actual_ports(&self, script: &str) -> String {
+        let actual = |index: usize| {
+            let address = self.server.as_ref().map(|server| server.addresses[index].as_str());
+            address.unwrap_or(NO_ADDRESS).replace("127.0.0.1", "localhost")
+        };
+        script.replace("localhost:8080", &actual(1)).replace("localhost:9600", &actual(2))
     }
 
     fn shell(&self, script: &str) -> Command {
@@ -127,7 +138,7 @@ impl Drop for Terminal {
 
 fn assert_known(line: &str) {
     assert!(
-        line.starts_with("skep "),
+        ["skep ", "curl ", "sh "].into_iter().any(|program| line.starts_with(program)),
         "`{line}` is not tested: teach this test to run it, or add it to RUN_ELSEWHERE"
     );
 }
