@@ -1,7 +1,7 @@
 //! `--view`: searches, deletes, backs up and upgrades a long history, and fails where a must does not hold.
 //!
 //! `plan` decides the instances, `fill` creates them, and `oracle` derives the rows that searches must find.
-//! `docs/benchmarks.md` has the method.
+//! `docs/reference/measurements.md` has the method.
 
 mod background;
 mod backup;
