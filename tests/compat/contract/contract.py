@@ -29,6 +29,7 @@ EXTENSIONS = {
     "userTaskKey": {"hasVariableSnapshot", "completedBy", "isSuspended"},
     "variableKey": {"metadata"},
     "incidentKey": {"storageOrdinal"},
+    "operationsTotalCount": {"isCorrection", "subjects"},
     "jobKind": {"dueDate"},
     "isMultiTenancyEnabled": {"isTenantsApiEnabled"},
     "brokerId": {"skepVersion"},

@@ -104,6 +104,22 @@ fn a_purge_is_allowed_by_its_setting_or_else_by_virtual_time() {
 }
 
 #[test]
+fn only_a_test_server_on_loopback_opens_its_management_port() {
+    let is_valid = |line: &str| {
+        let flags = flags(&format!("--open-management {line}"));
+        ServerConfig::resolve(&flags, &environment(&[]), None).is_ok()
+    };
+    assert!(is_valid("--in-memory --virtual-time --auth basic"));
+    assert!(is_valid("--in-memory --virtual-time --bind 0.0.0.0"));
+    assert!(is_valid(
+        "--in-memory --virtual-time --auth basic --bind 0.0.0.0 --management-bind ::1"
+    ));
+    assert!(!is_valid("--in-memory --virtual-time --auth basic --bind 0.0.0.0"));
+    assert!(!is_valid("--in-memory --auth basic"));
+    assert!(!is_valid("--virtual-time --auth basic"));
+}
+
+#[test]
 fn flags_win_over_environment_over_file_over_defaults() {
     let file = file("rest-port: 1\ngrpc-port: 1\nmanagement-port: 1\nmemory: 2GB\n");
     let environment = environment(&[("SKEP_REST_PORT", "2"), ("SKEP_GRPC_PORT", "2")]);

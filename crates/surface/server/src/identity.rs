@@ -257,7 +257,8 @@ mod tests {
         let address = Address { host: "127.0.0.1".to_owned(), port: 0 };
         let (backend, clock) = (Arc::new(node.clone()), Arc::new(skep_env::SystemClock));
         let gateway = Gateway::with_policy(backend, clock, address, policy);
-        let (_, mut initialized) = Identity::of_broker(&config).start(&gateway, node).unwrap();
+        let identity = Identity::of_broker(&config, None);
+        let (_, mut initialized) = identity.start(&gateway, node).await.unwrap();
         let file = initialized.wait_for(Option::is_some).await.unwrap().clone();
         (gateway, file.unwrap())
     }

@@ -9,6 +9,7 @@ mod cluster_tls;
 mod connecting;
 #[cfg(target_os = "linux")]
 mod container;
+mod corrections;
 mod documents;
 mod exporters;
 mod health;
@@ -26,6 +27,8 @@ mod repeated_imports;
 mod restore;
 mod server;
 mod systemd;
+mod test_kit;
+mod test_server;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod testbench;
 mod traces;

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 
 use serde_json::Value;
+use skep_http::{Client, Endpoint, Options, Request};
 use tempfile::NamedTempFile;
 
 pub(crate) struct Server {
@@ -125,6 +126,22 @@ impl Server {
         created["processInstanceKey"].as_str().unwrap().to_owned()
     }
 
+    /// Sends `METHOD /path` without credentials, to the port that serves it. Returns the status and the JSON body.
+    pub(crate) fn http(&self, endpoint: &str, body: &Value) -> (u16, Value) {
+        let (method, path) = endpoint.split_once(' ').unwrap();
+        let address = if path.starts_with("/actuator") { self.management } else { self.rest };
+        let url = Endpoint::parse(&format!("http://{address}{path}")).unwrap();
+        let mut request = Request::new(method.parse().unwrap(), url);
+        if !body.is_null() {
+            request.headers.insert("content-type", "application/json".parse().unwrap());
+            request.body = body.to_string().into();
+        }
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let send = async { Client::new(Options::default()).unwrap().send(request).await };
+        let response = runtime.block_on(send).unwrap();
+        (response.status.as_u16(), serde_json::from_str(&response.text()).unwrap_or_default())
+    }
+
     /// Shuts down gracefully.
     pub(crate) fn stop(mut self) {
         let pid = self.process.id().to_string();
@@ -157,4 +174,33 @@ pub(crate) fn task(after: &str, id: &str) -> String {
         r#"{}<serviceTask id="{id}"><extensionElements><z:taskDefinition type="{id}"/></extensionElements></serviceTask>"#,
         flow(after, id)
     )
+}
+
+/// A timer catch event, with the flow that leads to it.
+pub(crate) fn timer(after: &str, id: &str, duration: &str) -> String {
+    format!(
+        r#"{}<intermediateCatchEvent id="{id}"><timerEventDefinition><timeDuration>{duration}</timeDuration></timerEventDefinition></intermediateCatchEvent>"#,
+        flow(after, id)
+    )
+}
+
+/// A running `skep test mock`.
+pub(crate) struct Mock(Child);
+
+impl Mock {
+    /// Returns when it is ready.
+    pub(crate) fn start(server: &Server, arguments: &[&str]) -> Self {
+        let mut command = server.command(&[&["test", "mock"], arguments].concat());
+        let mut mock = Self(command.stdout(Stdio::piped()).spawn().unwrap());
+        let ready = BufReader::new(mock.0.stdout.as_mut().unwrap()).lines().next();
+        assert!(ready.is_some(), "the mock {arguments:?} did not start");
+        mock
+    }
+}
+
+impl Drop for Mock {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
 }

@@ -273,6 +273,7 @@ pub(crate) enum Complete {
     /// Complete an activated job
     Job(jobs::CompleteArgs),
     /// Complete a user task
+    #[command(visible_alias = "task")]
     UserTask(user_tasks::CompleteArgs),
 }
 
@@ -299,6 +300,7 @@ pub(crate) enum Set {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Assign {
     /// Assign or unassign a user task
+    #[command(visible_alias = "task")]
     UserTask(user_tasks::AssignArgs),
 }
 

@@ -6,6 +6,7 @@ use skep_broker_api::Response;
 use skep_protocol::access::{Ids, Permission};
 use skep_protocol::{EntityType, Feature, IdentityIntent, IdentityRecord, Payload, permission};
 use skep_rest_model::console::{People, PeopleQuery, Person};
+use tokio::task::JoinHandle;
 
 use super::{Directory, Memberships};
 use crate::error::{GatewayError, Result};
@@ -49,16 +50,15 @@ fn profile_change(principal: &Principal, directory: &Directory) -> Option<Payloa
 }
 
 impl Gateway {
-    /// Stores the name and the tenants of a person who has logged in. The login does not wait for that.
-    pub(in crate::service) fn remember_person(&self, principal: &Principal) {
+    /// Stores the name and the tenants of a person who has logged in. The login does not wait for the returned task.
+    pub(crate) fn remember_person(&self, principal: &Principal) -> Option<JoinHandle<()>> {
         let level = self.node().feature_level();
         if principal.is_client || level.is_none_or(|it| it < Feature::PROFILES.level) {
-            return;
+            return None;
         }
-        let change = profile_change(principal, &self.identity_replica().directory());
-        let Some(change) = change else { return };
+        let change = profile_change(principal, &self.identity_replica().directory())?;
         let gateway = self.clone();
-        skep_env::task::spawn(async move {
+        Some(skep_env::task::spawn(async move {
             // The next login tries again. Two at once may both create the profile.
             let reason = match gateway.node().submit_identity(change).await {
                 Ok(Response::Rejected { rejection, .. }) => rejection.reason,
@@ -66,7 +66,7 @@ impl Gateway {
                 Err(failure) => failure.error.message,
             };
             tracing::info!(reason, "did not store the display name of a login");
-        });
+        }))
     }
 }
 

@@ -1,5 +1,6 @@
 //! The identity API over the real engine, and the rights that follow from it.
 
+mod people;
 mod replica;
 
 use std::sync::atomic::{AtomicU64, Ordering};

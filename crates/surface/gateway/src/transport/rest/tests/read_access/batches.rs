@@ -146,3 +146,33 @@ async fn a_resolution_leaves_the_incidents_of_a_called_process_without_the_right
     assert_eq!(open().await["items"], json!([]));
     engine.broker.shutdown().await;
 }
+
+#[tokio::test]
+async fn an_operation_names_only_the_tenants_and_processes_of_its_reader() {
+    let (engine, _) = every_read().await;
+    add_red_tenant(&engine).await;
+    let root = Client::new(&engine, "root", admin_of(&[DEFAULT_TENANT, "red"]));
+    let every_p = json!({"filter": {"processDefinitionId": "p"}});
+    run(&engine, &root, "cancellation", every_p.clone()).await;
+    let (key, _) = run(&engine, &root, "deletion", every_p).await;
+    let path = format!("/v2/batch-operations/{key}");
+    let subject =
+        |tenant, process: Option<&str>| json!({"tenantId": tenant, "processDefinitionId": process});
+    for (rights, expected) in [
+        (
+            admin_of(&[DEFAULT_TENANT, "red"]),
+            vec![subject(DEFAULT_TENANT, Some("p")), subject("red", Some("p"))],
+        ),
+        (admin_of(&["red"]), vec![subject("red", Some("p"))]),
+        (
+            rights(&[(permission!(Batch: Read), &[]), (READ, &["q"])]),
+            vec![subject(DEFAULT_TENANT, None)],
+        ),
+    ] {
+        assert_eq!(
+            Client::new(&engine, "eve", rights).get(&path).await.1["subjects"],
+            json!(expected)
+        );
+    }
+    engine.broker.shutdown().await;
+}

@@ -46,7 +46,7 @@ const NOT_MEASURED: &str = "
     DELETE /v2/user-tasks/{}/assignee,
     POST /v2/audit-logs/search, GET /v2/audit-logs/{}, POST /v2/user-tasks/{}/audit-logs/search,
     GET /, GET /console, GET /console/, GET /console/{}, GET /operate, GET /operate/, GET /operate/{}, GET /tasklist,
-    GET /tasklist/, GET /tasklist/{}, GET /console/api/changes, POST /console/api/lint,
+    GET /tasklist/, GET /tasklist/{}, GET /console/api/changes, POST /console/api/corrections, POST /console/api/lint,
     GET /console/api/forms/latest";
 
 /// A path with `with` in place of each parameter.
@@ -88,6 +88,7 @@ pub(super) async fn assert_all_are_read(engine: &Engine, reads: &[Read]) {
         route.split('/').nth(2).is_some_and(|list| identity.split(' ').any(|it| it == list))
             || route.ends_with("/me/authorizations/search")
             || route.ends_with("/console/api/rights")
+            || route.ends_with("/console/api/people")
     };
     // Administration reads the backup store, the clock and the brokers' memory.
     let administration = "/cluster/ /v2/backups/ /v2/exporting /v2/mode /v2/restore /v2/clock";
