@@ -1,5 +1,8 @@
-"""The Skep BPMN engine as a test server."""
+"""The Skep BPMN engine as a test server, with assertions and mocks."""
 
-from .server import Skep, SkepError
+from .assertions import InstanceAssert, UserTask
+from .commands import SkepError
+from .mocks import MockBuilder
+from .server import Skep
 
-__all__ = ["Skep", "SkepError"]
+__all__ = ["InstanceAssert", "MockBuilder", "Skep", "SkepError", "UserTask"]
