@@ -71,7 +71,10 @@ def developer_env():
         prefixes = ["CAMUNDA", "CAMUNDA_CLIENT", "ZEEBE"]
         names = [f"{prefix}_{api}_ADDRESS" for prefix in prefixes for api in ("REST", "GRPC")]
         yield dict.fromkeys([*names, "http_proxy", "HTTP_PROXY"], url) | {
+            "SKEP_ADDRESS": url,
             "SKEP_AUTH": "basic",
+            "SKEP_CLIENT_TLS": "true",
+            "SKEP_TENANT": "other",
             "SKEP_CONFIG": "missing.yaml",
             "ZEEBE_BROKER_CLUSTER_PARTITIONSCOUNT": "many",
         }

@@ -21,9 +21,9 @@ PARALLEL = [
 @pytest.mark.parametrize(
     ("project", "options", "summary"),
     [
-        pytest.param("python", [], "7 passed", id="python"),
-        pytest.param("python", ["-n", "2"], "7 passed", id="python-xdist"),
-        pytest.param("node", [], "pass 7", id="node"),
+        pytest.param("python", [], "19 passed", id="python"),
+        pytest.param("python", ["-n", "2"], "19 passed", id="python-xdist"),
+        pytest.param("node", [], "pass 21", id="node"),
         pytest.param("java", PARALLEL, "Tests run: 5,", id="java-parallel"),
         pytest.param("java", NEWEST, "Tests run: 5,", id="java-newest"),
         pytest.param("spring", [], "Tests run: 1,", id="java-spring"),
@@ -38,8 +38,8 @@ def test_passes(project, options, summary, developer_env):
 @pytest.mark.parametrize(
     ("runner", "command"),
     [
-        ("jest@30.5.2", ["jest", "--testRegex=spec.cjs"]),
-        ("vitest@5.1.2", ["vitest", "run", "--globals", "spec.cjs"]),
+        ("jest@30.5.2", ["jest", "--testRegex=hooks.spec.cjs"]),
+        ("vitest@5.1.2", ["vitest", "run", "--globals", "hooks.spec.cjs"]),
     ],
 )
 def test_node_supports_other_runners(node, runner, command):
@@ -63,7 +63,7 @@ def test_a_worker_that_outlives_its_runner_keeps_no_server(project, command):
     with project.start(*command) as runner:
         read_until(runner.stdout, "worker started")
         children = psutil.Process(runner.pid).children(recursive=True)
-        [server] = [it for it in children if it.name() == "skep"]
+        [server] = [it for it in children if it.name() == "skep" and "serve" in it.cmdline()]
         runner.kill()
         try:
             server.wait(EXIT_TIMEOUT_SECONDS)

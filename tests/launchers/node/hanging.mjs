@@ -2,7 +2,8 @@ import { test } from "node:test";
 import { Skep } from "skep-bpmn";
 
 test("hangs", async () => {
-  await Skep.start();
+  const skep = await Skep.start();
+  await skep.mockJob("remind").thenComplete();
   console.log(`runner=${process.pid}`);
   await process.stdin.toArray();
 });
