@@ -1,9 +1,8 @@
 /** One metric of the elements as colours on the diagram, with a legend and a table. Versions share the scale. */
-import { useId, useMemo } from "preact/hooks";
+import { useId } from "preact/hooks";
 import { change, changed, usePlace } from "../address.ts";
 import { useModel } from "../api/ask.ts";
 import { Diagram } from "../diagram/diagram.tsx";
-import { expandedIds } from "../diagram/geometry.ts";
 import { count, duration } from "../format.ts";
 import { Failed, Loading, Nothing } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
@@ -83,15 +82,14 @@ function Heatmap({ side: { definition, elements }, name, metric, levels }: Props
   const selected = usePlace().query.get("element") ?? undefined;
   const colorOf = (it: ElementMetrics) => heatColor(levels, metric.of(it));
   const id = useId();
-  const expanded = useMemo(() => expandedIds(model?.xml ?? ""), [model]);
-  // A filled sub-process would hide the colors of its content, so it gets a frame.
-  const paint = (it: ElementMetrics) =>
-    expanded.has(it.elementId)
-      ? `outline: 6px solid ${colorOf(it)}; outline-offset: 1px`
-      : `fill: ${colorOf(it)} !important`;
   // A style sheet also colors the elements that the viewer draws later, in a collapsed sub-process.
-  const rule = (it: ElementMetrics) =>
-    `#${CSS.escape(id)} .djs-shape[data-element-id=${CSS.escape(it.elementId)}] > .djs-visual > :first-child { ${paint(it)} }`;
+  // A filled expanded sub-process would hide the colors of its content, so it gets a frame.
+  const rule = (it: ElementMetrics) => {
+    const shape = `#${CSS.escape(id)} .djs-shape[data-element-id=${CSS.escape(it.elementId)}]`;
+    const body = "> .djs-visual > :first-child";
+    return `${shape}.expanded ${body} { outline: 6px solid ${colorOf(it)}; outline-offset: 1px }
+      ${shape}:not(.expanded) ${body} { fill: ${colorOf(it)} !important }`;
+  };
   const waiting = (field: keyof Durations) => (it: ElementMetrics) =>
     it.duration ? duration(it.duration[field]) : "–";
   const element = (it: ElementMetrics) => {

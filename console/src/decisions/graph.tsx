@@ -1,6 +1,7 @@
 /** Which decision needs which; drawn by bpmn.io's viewer. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { DecisionInstance } from "../api/types.ts";
+import { many } from "../format.ts";
 import { Failed } from "../parts/small.tsx";
 import "../diagram/diagram.css";
 
@@ -15,8 +16,15 @@ interface Viewer {
   };
 }
 
-/** Files without diagram information are common, and have no graph. */
-export const hasGraph = (xml: string): boolean => /<(\w+:)?DMNShape\b/.test(xml);
+const hasLayout = (xml: string): boolean => /<(\w+:)?DMNShape\b/.test(xml);
+
+/** The viewer reads only DMN 1.3. */
+const NAMESPACE = "https://www.omg.org/spec/DMN/20191111/MODEL/";
+
+/** A file without a layout gets one if it has a requirement to show. */
+export const hasGraph = (xml: string): boolean =>
+  hasLayout(xml) ||
+  (xml.includes(NAMESPACE) && /<(\w+:)?(information|knowledge)Requirement\b/.test(xml));
 
 interface Props {
   xml: string;
@@ -32,13 +40,16 @@ export function Graph({ xml, evaluated = [], selected, onSelect }: Props) {
   const place = useRef<HTMLDivElement>(null);
   const [viewer, setViewer] = useState<Viewer>();
   const [error, setError] = useState<Error>();
+  /** Elements that a generated layout cannot show. */
+  const [services, setServices] = useState(0);
   useEffect(() => {
     let drawn: Viewer | undefined;
     let isGone = false;
     const draw = async () => {
-      const { DmnModdle, DrdViewer } = await import("./graph-viewer.ts");
+      const { addGraphLayout, DmnModdle, DrdViewer } = await import("./graph-viewer.ts");
       const { rootElement } = await DmnModdle().fromXML(xml, "dmn:Definitions");
       if (isGone) return;
+      setServices(hasLayout(xml) ? 0 : addGraphLayout(rootElement));
       drawn = new DrdViewer({ container: place.current }) as Viewer;
       await drawn.open(rootElement);
       drawn.get("canvas").zoom("fit-viewport", "auto");
@@ -62,6 +73,12 @@ export function Graph({ xml, evaluated = [], selected, onSelect }: Props) {
   return (
     <section class="sheet diagram graph" aria-label="Decision requirements graph">
       <div class="canvas" ref={place} />
+      {!hasLayout(xml) && (
+        <p class="layout-note quiet">
+          This layout is generated.{" "}
+          {services > 0 && `Not shown: ${many(services, "decision service")}.`}
+        </p>
+      )}
     </section>
   );
 }

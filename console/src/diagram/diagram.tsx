@@ -7,8 +7,10 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/ho
 import { useListener } from "../parts/listener.ts";
 import { Button, Loading } from "../parts/small.tsx";
 import type { ElementBadge } from "./badges.ts";
+import { NoLayout } from "./choose-layout.ts";
 import { type Drawn, draw } from "./draw.ts";
 import { contentHeight } from "./geometry.ts";
+import { LayoutNote } from "./layout-note.tsx";
 import { Resizer, useHeight } from "./resizer.tsx";
 import { PADDING_PX } from "./viewport.ts";
 import "./diagram.css";
@@ -41,7 +43,11 @@ export function Diagram(props: Props) {
   const place = useRef<HTMLDivElement>(null);
   const [drawn, setDrawn] = useState<Drawn>();
   const [fault, setFault] = useState("");
-  const needed = useMemo(() => Math.ceil(contentHeight(xml)) + 2 * PADDING_PX, [xml]);
+  /** The file for which the user has asked for a generated layout. */
+  const [replaced, setReplaced] = useState<string>();
+  const prefersGenerated = replaced === xml;
+  const ownHeight = useMemo(() => contentHeight(xml), [xml]);
+  const needed = Math.ceil(drawn?.generatedHeight ?? ownHeight) + 2 * PADDING_PX;
   const [height, setHeight] = useHeight(resizable ?? "", needed);
   const isFullScreen = useIsFullScreen(frame);
   const clicked = useRef<string | undefined>(undefined);
@@ -56,19 +62,22 @@ export function Diagram(props: Props) {
       clicked.current = element;
       onSelect.current?.(element);
     };
-    draw(place.current, xml, process, onClick)
+    draw(place.current, xml, { process, prefersGenerated }, onClick)
       .then((it) => {
         current = it;
         if (isGone) it.destroy();
         else setDrawn(it);
       })
-      .catch((error: Error) => !isGone && setFault(error.message));
+      .catch((error: Error) => {
+        const lead = error instanceof NoLayout ? "" : "The diagram cannot be drawn: ";
+        if (!isGone) setFault(lead + error.message);
+      });
     return () => {
       isGone = true;
       setDrawn(undefined);
       current?.destroy();
     };
-  }, [xml, process]);
+  }, [xml, process, prefersGenerated]);
 
   const [failed, active] = useMemo(() => {
     const having = (field: keyof ElementBadge) =>
@@ -115,9 +124,10 @@ export function Diagram(props: Props) {
         <div
           class="drawing"
           ref={place}
+          hidden={fault !== ""}
           style={resizable ? { height: `${height}px` } : { "--needed": `${needed}px` }}
         />
-        {fault !== "" && <p class="nothing">The diagram cannot be drawn: {fault}</p>}
+        {fault !== "" && <p class="nothing">{fault}</p>}
         {!drawn && fault === "" && <Loading />}
         {drawn && (
           <div class="zoom">
@@ -135,7 +145,8 @@ export function Diagram(props: Props) {
           </div>
         )}
       </div>
-      {resizable && !isFullScreen && <Resizer height={height} onChange={setHeight} />}
+      {drawn && <LayoutNote drawn={drawn} onGenerate={() => setReplaced(xml)} />}
+      {resizable && !isFullScreen && fault === "" && <Resizer height={height} onChange={setHeight} />}
       {props.children}
     </section>
   );

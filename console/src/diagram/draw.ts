@@ -1,7 +1,14 @@
 /** Sets up bpmn.io's viewer, which is loaded with the first diagram. */
-import type NavigatedViewer from "bpmn-js/lib/NavigatedViewer";
 import { Badges } from "./badges.ts";
 import { Camera } from "./camera.ts";
+import { chooseLayout, type Layout } from "./choose-layout.ts";
+import {
+  contentOf,
+  type Definitions,
+  type DiagramDi,
+  figuresOf,
+  processOf,
+} from "./definitions.ts";
 import type { Box, Size } from "./viewport.ts";
 
 interface ModelElement {
@@ -13,6 +20,7 @@ export interface Shape extends Box {
   type: string;
   /** Absent for the root of a plane. */
   parent?: Shape;
+  collapsed?: boolean;
   label?: Shape;
   labelTarget?: Shape;
   waypoints?: { x: number; y: number }[];
@@ -40,6 +48,11 @@ export interface Drawn {
   canvas: Canvas;
   camera: Camera;
   badges: Badges;
+  layout: Layout;
+  /** The height of a generated layout. That of a file is known before it is drawn. */
+  generatedHeight: number | undefined;
+  /** The names of the flow nodes and sequence flows of the process that are not drawn. */
+  missing: string[];
   has: (element: string) => boolean;
   destroy: () => void;
 }
@@ -50,23 +63,29 @@ const AFTER_VIEWER = 100;
 export async function draw(
   place: HTMLDivElement | null,
   xml: string,
-  process: string | undefined,
+  { process: processId, prefersGenerated }: { process: string | undefined; prefersGenerated: boolean },
   onClick: (element: string | undefined) => void,
 ): Promise<Drawn> {
-  const { Viewer } = await import("./diagram-viewer.ts");
+  const { BpmnModdle, Viewer } = await import("./diagram-viewer.ts");
+  const parsed = await new BpmnModdle().fromXML(xml, "bpmn:Definitions");
+  const definitions: Definitions = parsed.rootElement;
+  const process = processOf(definitions, processId);
+  const layout = await chooseLayout(definitions, process, prefersGenerated);
+  // The file's planes of collapsed sub-processes would draw their content a second time.
+  if (layout.source === "generated") definitions.diagrams = [layout.diagram];
+  widenLabels(definitions.diagrams ?? []);
   if (!place) throw new Error("the page is gone");
   // The camera tells its own moves from the user's only if they are reported synchronously.
   const viewer = new Viewer({ container: place, canvas: { deferUpdate: false } });
-  viewer.on("import.parse.complete", widenLabels);
   try {
-    await viewer.importXML(xml);
-    await openDiagramOf(viewer, process);
+    await viewer.importDefinitions(definitions, layout.diagram);
   } catch (error) {
     viewer.destroy();
     throw error;
   }
   const canvas = viewer.get<Canvas>("canvas");
   const registry = viewer.get<Registry>("elementRegistry");
+  for (const { id } of registry.filter(isExpandedSubProcess)) canvas.addMarker(id, "expanded");
   const camera = new Camera(canvas, registry);
   viewer.on("canvas.viewbox.changed", () => camera.moved());
   viewer.on("root.set", AFTER_VIEWER, () => camera.planeChanged());
@@ -86,20 +105,30 @@ export async function draw(
     gestures.abort();
     viewer.destroy();
   };
-  return { canvas, camera, badges: new Badges(viewer.get("overlays"), has), has, destroy };
+  const missing = (process ? contentOf(process) : [])
+    .filter((it) => !has(it.id))
+    .map((it) => it.name || it.id);
+  const generatedHeight = layout.source === "generated" ? heightOf(layout.diagram) : undefined;
+  const badges = new Badges(viewer.get("overlays"), has);
+  return { canvas, camera, badges, layout, generatedHeight, missing, has, destroy };
+}
+
+const isExpandedSubProcess = ({ type, collapsed }: Shape): boolean =>
+  type.endsWith("SubProcess") && collapsed === false;
+
+function heightOf(diagram: DiagramDi): number {
+  const levels = figuresOf(diagram).flatMap(({ bounds, waypoint = [] }) =>
+    bounds ? [bounds.y, bounds.y + bounds.height] : waypoint.map((it) => it.y),
+  );
+  return Math.max(...levels) - Math.min(...levels);
 }
 
 /** How much wider than Arial the usual fallback fonts are. */
 const FALLBACK_FONT_WIDTH = 1.25;
 
-interface Parsed {
-  definitions?: { diagrams?: { plane?: { planeElement?: { label?: { bounds?: Box } }[] } }[] };
-}
-
 /** A modeler stores label bounds that just fit Arial. Without that font, words would break in the middle. */
-function widenLabels({ definitions }: Parsed): void {
-  for (const { label } of definitions?.diagrams?.flatMap((it) => it.plane?.planeElement ?? []) ??
-    []) {
+function widenLabels(diagrams: readonly DiagramDi[]): void {
+  for (const { label } of diagrams.flatMap(figuresOf)) {
     if (!label?.bounds) continue;
     const extra = label.bounds.width * (FALLBACK_FONT_WIDTH - 1);
     label.bounds.x -= extra / 2;
@@ -124,22 +153,4 @@ function addGestures(place: HTMLElement, canvas: Canvas, signal: AbortSignal): v
   };
   place.addEventListener("pointerdown", onTouch, { signal });
   place.addEventListener("pointermove", onTouch, { signal });
-}
-
-/** A file may have a diagram for each of its processes. */
-async function openDiagramOf(viewer: NavigatedViewer, process: string | undefined): Promise<void> {
-  const { diagrams = [] } = viewer.getDefinitions() as unknown as {
-    diagrams?: {
-      id: string;
-      plane: { bpmnElement?: { id: string; participants?: { processRef?: { id: string } }[] } };
-    }[];
-  };
-  const shows = diagrams.find(({ plane: { bpmnElement } }) => {
-    const processes = [
-      bpmnElement?.id,
-      ...(bpmnElement?.participants ?? []).map((it) => it.processRef?.id),
-    ];
-    return process !== undefined && processes.includes(process);
-  });
-  if (shows && shows !== diagrams[0]) await viewer.open(shows.id);
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { contentHeight, expandedIds } from "./geometry.ts";
+import { contentHeight } from "./geometry.ts";
 
 const XML = `<di:BPMNPlane id="a">
   <di:BPMNShape bpmnElement="open" isExpanded="true"><dc:Bounds height="80" x="5" y="-20"/></di:BPMNShape>
@@ -9,8 +9,4 @@ const XML = `<di:BPMNPlane id="a">
 it("measures the tallest plane, with its flows", () => {
   expect(contentHeight(XML)).toBe(120.5);
   expect(contentHeight("<definitions/>")).toBe(0);
-});
-
-it("finds expanded sub-processes", () => {
-  expect([...expandedIds(XML)]).toEqual(["open"]);
 });

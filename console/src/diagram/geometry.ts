@@ -19,11 +19,3 @@ export function contentHeight(xml: string): number {
   });
   return Math.max(0, ...heights);
 }
-
-/** The ids of the sub-processes that are drawn around their content. */
-export const expandedIds = (xml: string): Set<string | undefined> =>
-  new Set(
-    tags(xml, "BPMNShape")
-      .filter((it) => attribute(it, "isExpanded") === "true")
-      .map((it) => attribute(it, "bpmnElement")),
-  );

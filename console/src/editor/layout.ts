@@ -1,11 +1,14 @@
 /** Generates the diagram of a BPMN file that has none. */
-import { layoutProcess } from "bpmn-auto-layout";
+// @ts-expect-error the package exports its types under another path
+import { BpmnModdle } from "bpmn-moddle";
+import { type Definitions, processesOf } from "../diagram/definitions.ts";
+import { generateDiagram } from "../diagram/layout.ts";
 import { parseXml } from "./round-trip.ts";
 
 export async function withDiagram(text: string): Promise<string> {
   const xml = parseXml(text);
   if (xml.querySelector("BPMNPlane")) return text;
-  // The layout follows `incoming` and `outgoing`, which are optional in a file.
+  // The modeler lists a new flow in `incoming` and `outgoing`, which are optional in a file, so they must be complete.
   const byId = new Map([...xml.querySelectorAll("[id]")].map((it) => [it.id, it]));
   for (const flow of xml.querySelectorAll("sequenceFlow")) {
     for (const [end, name] of Object.entries({ sourceRef: "outgoing", targetRef: "incoming" })) {
@@ -20,5 +23,14 @@ export async function withDiagram(text: string): Promise<string> {
       node?.append(link);
     }
   }
-  return layoutProcess(new XMLSerializer().serializeToString(xml));
+  const moddle = new BpmnModdle();
+  const parsed = await moddle.fromXML(new XMLSerializer().serializeToString(xml));
+  const definitions: Definitions = parsed.rootElement;
+  try {
+    const diagrams = processesOf(definitions).map((it) => generateDiagram(definitions, it));
+    definitions.diagrams = await Promise.all(diagrams);
+  } catch (cause) {
+    throw new Error("It has no layout, and none could be generated for it.", { cause });
+  }
+  return (await moddle.toXML(definitions, { format: true })).xml;
 }
