@@ -60,3 +60,17 @@ export const tangled = (id: string): string =>
     ...["a", "b", "c", "d", "e"].map((it) => job(it)),
     flows("start a", "start b", "start c", "a d", "c merge", "c e", "start d", "merge b", "a a"),
   );
+
+/** The decision `ID` needs the input `amount` and the decision `ID-base`. `version` is the date in the namespace. */
+export const decisions = (id: string, version: string): string =>
+  `<definitions xmlns="https://www.omg.org/spec/DMN/${version}/MODEL/" id="file-${id}" name="Prices" namespace="http://skep.example">
+<decision id="${id}" name="Price"><variable name="price"/>
+<informationRequirement><requiredDecision href="#${id}-base"/></informationRequirement>
+<informationRequirement><requiredInput href="#amount"/></informationRequirement>
+<literalExpression><text>base * 10</text></literalExpression></decision>
+<decision id="${id}-base" name="Base"><variable name="base"/>
+<informationRequirement><requiredInput href="#amount"/></informationRequirement>
+<literalExpression><text>4</text></literalExpression></decision>
+<inputData id="amount" name="amount"><variable name="amount"/></inputData>
+<decisionService id="pricing" name="Pricing"><outputDecision href="#${id}"/></decisionService>
+</definitions>`;

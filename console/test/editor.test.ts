@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import type { Browser, Locator, Route } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, inject, it } from "vitest";
+import { decisions, file, simple } from "./bare-models.ts";
 import {
   callActivity,
   constant,
@@ -296,6 +297,21 @@ it("lays out a model without a diagram, and opens a broken file as text", async 
   await me.page
     .locator('.djs-connection[data-element-id="work-end"]')
     .waitFor({ state: "attached" });
+});
+
+it("names what a generated layout does not show", async () => {
+  const me = await as("admin", "/editor");
+  const pool = '<collaboration id="all"><participant id="pool" processRef="a"/></collaboration>';
+  await openFile(me, "two.bpmn", file(pool, simple("a"), simple("b")));
+  await shape(me, "a_work").waitFor();
+  await me.sees("Not shown, but kept: pools and message flows, the process b.");
+
+  await me.page.goto("/console/editor");
+  await openFile(me, "bare.dmn", decisions("bare", "20191111"));
+  await shape(me, "bare-base").waitFor();
+  await me.sees("Not shown, but kept: Pricing.");
+  expect(await me.page.locator(".djs-connection").count()).toBe(3);
+  expect(await me.page.getByText("An edit in the visual editor removes").count()).toBe(0);
 });
 
 it("edits a decision table, and warns of a version that was deployed meanwhile", async () => {

@@ -1,8 +1,7 @@
 /** Diagrams of models that have no layout, or only a part of one. */
 import { expect, it } from "vitest";
-import { diagram, file, nested, simple, tangled } from "./bare-models.ts";
+import { decisions, diagram, file, nested, simple, tangled } from "./bare-models.ts";
 import { appearance, SOON, shapeOf } from "./instance-page.ts";
-import { twoDecisions } from "./models.ts";
 import { api, completeAll, deploy, search, start } from "./server.ts";
 import { session } from "./session.ts";
 
@@ -17,7 +16,7 @@ it("generates a layout with working overlays, and says what it cannot show", asy
   await deploy({
     "bare.bpmn": file(pools, simple("bare-drawn"), nested("bare-nested"), partial),
     "tangled.bpmn": file(tangled("bare-tangled")),
-    "bare.dmn": twoDecisions("bare-price").replace(/<dmndi:DMNDI>.*DMNDI>/s, ""),
+    "bare.dmn": decisions("bare-price", "20230324"),
   });
   const instance = async (id: string) => `/instances/${(await start(id)).processInstanceKey}`;
   const path = await instance("bare-nested");
@@ -50,7 +49,7 @@ it("generates a layout with working overlays, and says what it cannot show", asy
   await api("/v2/decision-definitions/evaluation", decision);
   const [evaluation] = await search("decision-instances", decision);
   await me.page.goto(`/console/decisions/${evaluation?.decisionEvaluationInstanceKey}`);
-  await me.sees(GENERATED);
-  await me.page.locator('.graph .taken[data-element-id="base"]').waitFor();
-  await me.page.locator(".graph .djs-connection").waitFor({ state: "attached" });
+  await me.sees(`${GENERATED} Not shown: Pricing.`);
+  await me.page.locator('.graph .taken[data-element-id="bare-price-base"]').waitFor();
+  expect(await me.page.locator(".graph .djs-connection").count()).toBe(3);
 });

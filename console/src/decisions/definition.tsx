@@ -6,7 +6,8 @@ import type { DecisionDefinition } from "../api/types.ts";
 import { PREFIX } from "../base-path.ts";
 import { EditLink } from "../editor/link.tsx";
 import { Failed, Key, Loading } from "../parts/small.tsx";
-import { Graph, hasGraph } from "./graph.tsx";
+import { Graph } from "./graph.tsx";
+import { hasGraph } from "./graph-source.ts";
 import { Logic } from "./logic.tsx";
 import { useDecisionDefinitions, useDecisionFile, xmlPath } from "./queries.ts";
 

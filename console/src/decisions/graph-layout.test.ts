@@ -19,9 +19,9 @@ interface Figure {
   bounds?: { x: number };
 }
 
-it("puts each element to the right of those that it requires, and counts what it cannot draw", async () => {
+it("puts each element to the right of those that it requires, and returns what it cannot draw", async () => {
   const { rootElement } = await DmnModdle().fromXML(XML, "dmn:Definitions");
-  expect(addGraphLayout(rootElement)).toBe(1);
+  expect(addGraphLayout(rootElement)).toMatchObject([{ id: "service" }]);
   const figures: Figure[] = rootElement.dmnDI.diagrams[0].diagramElements;
   const shapes = figures.filter((it) => it.bounds);
   shapes.sort((a, b) => (a.bounds?.x ?? 0) - (b.bounds?.x ?? 0));

@@ -1,14 +1,17 @@
-/** Lays out a decision requirements graph that has no DMNDI, in columns. bpmn.io has no library for that. */
+/** Lays out a decision requirements graph with dagre. Import it on demand: most files have a layout. */
+import { Graph, layout } from "@dagrejs/dagre";
 
 interface Requirement {
+  id?: string;
   requiredDecision?: { href: string };
   requiredInput?: { href: string };
   requiredKnowledge?: { href: string };
   requiredAuthority?: { href: string };
 }
 
-interface Node {
+export interface DrgElement {
   id: string;
+  name?: string;
   $type: string;
   informationRequirement?: Requirement[];
   knowledgeRequirement?: Requirement[];
@@ -18,7 +21,7 @@ interface Node {
 /** A DMN file as dmn-moddle parses it. */
 export interface Definitions {
   $model: { create(type: string, properties: object): object };
-  drgElement?: Node[];
+  drgElement?: DrgElement[];
   dmnDI?: object;
 }
 
@@ -30,60 +33,45 @@ const SIZES: Record<string, { width: number; height: number }> = {
   "dmn:KnowledgeSource": { width: 100, height: 63 },
 };
 
-const CELL = { width: 260, height: 110 };
+const requirementsOf = (node: DrgElement): Requirement[] =>
+  [node.informationRequirement, node.knowledgeRequirement, node.authorityRequirement].flatMap(
+    (it) => it ?? [],
+  );
 
-/** Puts each element to the right of all that it requires. Returns the number of elements that cannot be drawn. */
-export function addGraphLayout(definitions: Definitions): number {
+const hrefOf = (it: Requirement): string =>
+  (it.requiredDecision ?? it.requiredInput ?? it.requiredKnowledge ?? it.requiredAuthority)?.href ??
+  "";
+
+/** Adds a diagram that has each element to the right of those that it requires. Returns those that it lacks. */
+export function addGraphLayout(definitions: Definitions): DrgElement[] {
   const { $model: model, drgElement: all = [] } = definitions;
   const nodes = all.filter((it) => it.$type in SIZES);
-  const byHref = new Map<string | undefined, Node>(nodes.map((it) => [`#${it.id}`, it]));
-  const required = (node: Node) =>
-    [node.informationRequirement, node.knowledgeRequirement, node.authorityRequirement]
-      .flatMap((it) => it ?? [])
-      .flatMap((requirement) => {
-        const { requiredDecision, requiredInput, requiredKnowledge, requiredAuthority } =
-          requirement;
-        const to = requiredDecision ?? requiredInput ?? requiredKnowledge ?? requiredAuthority;
-        const source = byHref.get(to?.href);
-        return source ? [{ requirement, source }] : [];
-      });
-  const columns = new Map<Node, number>();
-  const columnOf = (node: Node): number => {
-    if (!columns.has(node)) {
-      // Ends the recursion in a cycle, which authority requirements may form.
-      columns.set(node, 0);
-      columns.set(node, Math.max(0, ...required(node).map((it) => columnOf(it.source) + 1)));
-    }
-    return columns.get(node) ?? 0;
-  };
-  const boundsOf = (node: Node) => {
-    const column = columnOf(node);
-    const row = nodes.filter((it) => columnOf(it) === column).indexOf(node);
-    const { width, height } = SIZES[node.$type] ?? CELL;
-    // Odd columns are lower by half a row, so that an edge that skips a column passes between its shapes.
-    const middle = (row + (column % 2) / 2) * CELL.height;
-    return { x: column * CELL.width - width / 2, y: middle - height / 2, width, height };
-  };
-  const shapes = nodes.map((node) =>
-    model.create("dmndi:DMNShape", {
-      dmnElementRef: node,
-      bounds: model.create("dc:Bounds", boundsOf(node)),
-    }),
-  );
-  const edges = nodes.flatMap((node) =>
-    required(node).map(({ requirement, source }, at) => {
-      const [from, to] = [boundsOf(source), boundsOf(node)];
-      const ends = [
-        { x: from.x + from.width, y: from.y + from.height / 2 },
-        { x: to.x, y: to.y + to.height / 2 },
-      ];
-      // The viewer needs an id, which is optional in a file.
-      const dmnElementRef = Object.assign(requirement, { id: `${node.id} requirement ${at}` });
-      const waypoint = ends.map((it) => model.create("dc:Point", it));
-      return model.create("dmndi:DMNEdge", { dmnElementRef, waypoint });
-    }),
-  );
+  const graph = new Graph().setGraph({ rankdir: "LR", nodesep: 30, ranksep: 80 });
+  for (const { id, $type } of nodes) graph.setNode(`#${id}`, { ...SIZES[$type] });
+  const links = nodes
+    .flatMap((node) =>
+      requirementsOf(node).map((requirement, at) => {
+        // An edge refers to an id, which is optional in a file.
+        requirement.id ??= `${node.id}_requirement_${at}`;
+        return { requirement, from: hrefOf(requirement), to: `#${node.id}` };
+      }),
+    )
+    .filter(({ from }) => graph.hasNode(from));
+  for (const { from, to } of links) graph.setEdge(from, to, {});
+  layout(graph);
+  const shapes = nodes.map((node) => {
+    const { x, y, width, height } = graph.node(`#${node.id}`);
+    const box = { x: x - width / 2, y: y - height / 2, width, height };
+    const bounds = model.create("dc:Bounds", box);
+    return model.create("dmndi:DMNShape", { id: `${node.id}_di`, dmnElementRef: node, bounds });
+  });
+  const edges = links.map(({ requirement, from, to }) => {
+    const points: { x: number; y: number }[] = graph.edge(from, to).points;
+    const waypoint = points.map(({ x, y }) => model.create("dc:Point", { x, y }));
+    const id = `${requirement.id}_di`;
+    return model.create("dmndi:DMNEdge", { id, dmnElementRef: requirement, waypoint });
+  });
   const diagram = model.create("dmndi:DMNDiagram", { diagramElements: [...shapes, ...edges] });
   definitions.dmnDI = model.create("dmndi:DMNDI", { diagrams: [diagram] });
-  return all.length - nodes.length;
+  return all.filter((it) => !nodes.includes(it));
 }

@@ -3,6 +3,5 @@
 export { default as DrdViewer } from "dmn-js-drd/lib/NavigatedViewer";
 // @ts-expect-error the package has no types
 export { DmnModdle } from "dmn-moddle";
-export { addGraphLayout } from "./graph-layout.ts";
 
 import "dmn-js-drd/assets/css/dmn-js-drd.css";

@@ -1,8 +1,9 @@
 /** Which decision needs which; drawn by bpmn.io's viewer. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { DecisionInstance } from "../api/types.ts";
-import { many } from "../format.ts";
 import { Failed } from "../parts/small.tsx";
+import type { Definitions } from "./graph-layout.ts";
+import { asDmn13, hasLayout } from "./graph-source.ts";
 import "../diagram/diagram.css";
 
 interface Viewer {
@@ -15,16 +16,6 @@ interface Viewer {
     addMarker(id: string, marker: string): void;
   };
 }
-
-const hasLayout = (xml: string): boolean => /<(\w+:)?DMNShape\b/.test(xml);
-
-/** The viewer reads only DMN 1.3. */
-const NAMESPACE = "https://www.omg.org/spec/DMN/20191111/MODEL/";
-
-/** A file without a layout gets one if it has a requirement to show. */
-export const hasGraph = (xml: string): boolean =>
-  hasLayout(xml) ||
-  (xml.includes(NAMESPACE) && /<(\w+:)?(information|knowledge)Requirement\b/.test(xml));
 
 interface Props {
   xml: string;
@@ -40,18 +31,23 @@ export function Graph({ xml, evaluated = [], selected, onSelect }: Props) {
   const place = useRef<HTMLDivElement>(null);
   const [viewer, setViewer] = useState<Viewer>();
   const [error, setError] = useState<Error>();
-  /** Elements that a generated layout cannot show. */
-  const [services, setServices] = useState(0);
+  /** The names of the elements that are not drawn. */
+  const [missing, setMissing] = useState<string[]>([]);
+  const isGenerated = !hasLayout(xml);
   useEffect(() => {
     let drawn: Viewer | undefined;
     let isGone = false;
     const draw = async () => {
-      const { addGraphLayout, DmnModdle, DrdViewer } = await import("./graph-viewer.ts");
-      const { rootElement } = await DmnModdle().fromXML(xml, "dmn:Definitions");
+      const { DmnModdle, DrdViewer } = await import("./graph-viewer.ts");
+      const parsed = await DmnModdle().fromXML(asDmn13(xml), "dmn:Definitions");
+      const definitions: Definitions = parsed.rootElement;
+      if (isGenerated) (await import("./graph-layout.ts")).addGraphLayout(definitions);
       if (isGone) return;
-      setServices(hasLayout(xml) ? 0 : addGraphLayout(rootElement));
       drawn = new DrdViewer({ container: place.current }) as Viewer;
-      await drawn.open(rootElement);
+      await drawn.open(definitions);
+      const registry = drawn.get("elementRegistry");
+      const absent = (definitions.drgElement ?? []).filter((it) => !registry.get(it.id));
+      setMissing(absent.map((it) => it.name || it.id));
       drawn.get("canvas").zoom("fit-viewport", "auto");
       drawn.on("element.click", ({ element }) => select.current(element.id));
       setViewer(drawn);
@@ -73,10 +69,10 @@ export function Graph({ xml, evaluated = [], selected, onSelect }: Props) {
   return (
     <section class="sheet diagram graph" aria-label="Decision requirements graph">
       <div class="canvas" ref={place} />
-      {!hasLayout(xml) && (
+      {(isGenerated || missing.length > 0) && (
         <p class="layout-note quiet">
-          This layout is generated.{" "}
-          {services > 0 && `Not shown: ${many(services, "decision service")}.`}
+          {isGenerated && "This layout is generated. "}
+          {missing.length > 0 && `Not shown: ${missing.join(", ")}.`}
         </p>
       )}
     </section>

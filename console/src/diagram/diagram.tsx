@@ -146,7 +146,9 @@ export function Diagram(props: Props) {
         )}
       </div>
       {drawn && <LayoutNote drawn={drawn} onGenerate={() => setReplaced(xml)} />}
-      {resizable && !isFullScreen && fault === "" && <Resizer height={height} onChange={setHeight} />}
+      {resizable && !isFullScreen && fault === "" && (
+        <Resizer height={height} onChange={setHeight} />
+      )}
       {props.children}
     </section>
   );

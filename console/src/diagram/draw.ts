@@ -63,7 +63,10 @@ const AFTER_VIEWER = 100;
 export async function draw(
   place: HTMLDivElement | null,
   xml: string,
-  { process: processId, prefersGenerated }: { process: string | undefined; prefersGenerated: boolean },
+  {
+    process: processId,
+    prefersGenerated,
+  }: { process: string | undefined; prefersGenerated: boolean },
   onClick: (element: string | undefined) => void,
 ): Promise<Drawn> {
   const { BpmnModdle, Viewer } = await import("./diagram-viewer.ts");

@@ -11,10 +11,10 @@ import {
 } from "bpmn-js-properties-panel";
 import behaviors from "camunda-bpmn-js-behaviors/lib/camunda-cloud";
 import zeebe from "zeebe-bpmn-moddle/resources/zeebe.json";
+import { withDiagram } from "./bpmn-layout.ts";
 import { CopyExtensionsModule } from "./copy-extensions.ts";
 import { frame, markDiagram, onResize, revealInDiagram } from "./diagram-services.ts";
 import { addTemplates, templateModules, templateStyles } from "./element-templates.ts";
-import { withDiagram } from "./layout.ts";
 import type { Modeler, Options } from "./modeler.ts";
 import { PanelSelectionModule } from "./panel-selection.ts";
 import { type Package, RoundTrip } from "./round-trip.ts";
@@ -23,7 +23,7 @@ export const styles = diagramStyles + bpmnStyles + fontStyles + panelStyles + te
 
 export async function open({ canvas, panel, text, onChange }: Options): Promise<Modeler> {
   const trip = new RoundTrip(text, zeebe);
-  const xml = await withDiagram(trip.input);
+  const { xml, notShown } = await withDiagram(trip.input);
   const modeler = new BpmnModeler({
     container: canvas,
     debounceInput: false,
@@ -50,6 +50,7 @@ export async function open({ canvas, panel, text, onChange }: Options): Promise<
     const stop = onResize(canvas, () => modeler.get<{ resized(): void }>("canvas").resized());
     return {
       losses,
+      notShown,
       serialize,
       mark: (findings) => markDiagram(modeler, findings),
       reveal: (ids) => revealInDiagram(modeler, ids),

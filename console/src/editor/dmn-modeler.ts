@@ -17,6 +17,7 @@ import {
   onResize,
   revealInDiagram,
 } from "./diagram-services.ts";
+import { withGraph } from "./dmn-layout.ts";
 import type { Finding, Modeler, Options } from "./modeler.ts";
 import { PanelSelectionModule } from "./panel-selection.ts";
 import { type Package, RoundTrip } from "./round-trip.ts";
@@ -56,6 +57,7 @@ interface Manager {
 export async function open({ canvas, panel, text, onChange }: Options): Promise<Modeler> {
   const trip = new RoundTrip(text, zeebe);
   if (!text.includes(DMN_1_3)) throw new Error("It supports only DMN 1.3.");
+  const { xml, notShown } = await withGraph(trip.input);
   const manager: Manager = new DmnModeler({
     container: canvas,
     common: { debounceInput: false },
@@ -97,9 +99,10 @@ export async function open({ canvas, panel, text, onChange }: Options): Promise<
   });
   const serialize = async () => trip.output((await manager.saveXML({ format: true })).xml);
   try {
-    await manager.importXML(trip.input);
+    await manager.importXML(xml);
     return {
       losses: trip.losses(await serialize(), manager.getDefinitions().$model.getPackages()),
+      notShown,
       serialize,
       mark: (it) => {
         findings = it;

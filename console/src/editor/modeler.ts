@@ -7,7 +7,16 @@ export interface Finding extends LintFinding {
   ids: readonly string[];
 }
 
+/** A file with a layout, which may be generated. */
+export interface LaidOut {
+  xml: string;
+  /** Content that a generated layout does not show. It stays in the file. */
+  notShown: readonly string[];
+}
+
 export interface Modeler {
+  /** See `LaidOut`. A form has no layout. */
+  notShown?: readonly string[];
   /** Content of the opened file that `serialize` omits. */
   losses: readonly string[];
   serialize(): Promise<string>;

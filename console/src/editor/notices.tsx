@@ -92,6 +92,11 @@ export function OtherDrafts({ draft }: { draft: Draft }) {
 
 const LOSSES_LISTED = 5;
 
+export function NotShown({ of }: { of: readonly string[] }) {
+  if (of.length === 0) return null;
+  return <Warning>This layout is generated. Not shown, but kept: {of.join(", ")}.</Warning>;
+}
+
 export function Losses({ of, children }: { of: readonly string[]; children: ComponentChildren }) {
   if (of.length === 0) return null;
   const items = (losses: readonly string[]) => (

@@ -135,7 +135,9 @@ function visit(xml: Document, defaults: ReadonlySet<string>, visitor: Visitor): 
   };
   const element = (it: Element, parentPath: string, parentPlace: string) => {
     const name = `{${it.namespaceURI}}${it.localName}`;
-    const path = it.id ? `${it.id}${name}` : `${parentPath}/${name}`;
+    // A generated layout adds the ids of DMN requirements, so these do not identify them.
+    const isIdentified = it.id !== "" && !it.localName.endsWith("Requirement");
+    const path = isIdentified ? `${it.id}${name}` : `${parentPath}/${name}`;
     const isEmpty = !it.hasAttributes() && !it.firstElementChild && !it.textContent.trim();
     // An empty element of the standard, such as `<text/>`, says nothing.
     const isVoid = isEmpty && it.namespaceURI === xml.documentElement.namespaceURI;

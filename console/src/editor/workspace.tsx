@@ -12,7 +12,14 @@ import { type Base, type Draft, fileOf, KINDS } from "./draft.ts";
 import { Findings, useFindings } from "./findings.tsx";
 import { FormChanges } from "./form-changes.tsx";
 import type { Finding, Modeler } from "./modeler.ts";
-import { Losses, NewerVersion, OtherDrafts, useNewerVersion, Warning } from "./notices.tsx";
+import {
+  Losses,
+  NewerVersion,
+  NotShown,
+  OtherDrafts,
+  useNewerVersion,
+  Warning,
+} from "./notices.tsx";
 import { RelatedLinks, Reverts } from "./related.tsx";
 import { baseOf, type Source } from "./source.ts";
 import { useDraft } from "./use-draft.ts";
@@ -147,6 +154,7 @@ export function Workspace({ initial, onMove }: Props) {
           An edit in the visual editor removes the following. Edit the <b>Source</b> to keep it.
         </Losses>
       )}
+      <NotShown of={modeler?.notShown ?? []} />
       {showsSource ? (
         <textarea
           ref={source}
