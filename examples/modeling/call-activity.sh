@@ -14,3 +14,10 @@ start
 work payment '{"paid": true}'
 expect --completed
 refute --variables '{"paid": true}'
+
+# An output mapping returns only its variable.
+variant 's|propagateAllChildVariables="true" />|propagateAllChildVariables="false" /><zeebe:ioMapping><zeebe:output source="=paid" target="paid" /></zeebe:ioMapping>|'
+start
+work payment '{"paid": true, "fee": 1}'
+expect --completed --variables '{"paid": true}'
+refute --variables '{"fee": 1}'

@@ -1,7 +1,7 @@
 # Sourced by each scenario. Deploys NAME.bpmn for NAME.sh, with the files in $with.
 #
 # The scenarios need skep and curl on the PATH, and this server:
-#   skep serve --in-memory --virtual-time --connectors --connectors-allow localhost:8080
+#   skep serve --in-memory --virtual-time --connectors --connectors-allow localhost
 # For other ports, set SKEP_ADDRESS, SKEP_REST_ADDRESS and SKEP_MANAGEMENT to HOST:PORT.
 set -eu
 cd "$(dirname "$0")"
@@ -59,12 +59,13 @@ advance() {
     -H 'Content-Type: application/json' -d "{\"offsetMilli\": $(($1 * 3600000))}"
 }
 
-# variant SED_SCRIPT: deploys an edited copy of the model as its next version.
+# variant SED_SCRIPT [FILE]: deploys an edited copy of the file, by default the model, as its next version.
 variant() {
+  file=${2:-$process.bpmn}
   folder=$(mktemp -d)
-  sed "$1" "$process.bpmn" >"$folder/$process.bpmn"
-  ! cmp -s "$process.bpmn" "$folder/$process.bpmn" || fail "$1 changes nothing"
-  skep deploy "$folder/$process.bpmn"
+  sed "$1" "$file" >"$folder/$file"
+  ! cmp -s "$file" "$folder/$file" || fail "$1 changes nothing"
+  skep deploy "$folder/$file"
   rm -r "$folder"
 }
 

@@ -19,3 +19,8 @@ refute --passed audit
 start '{"amount": 120, "currency": "EUR"}'
 expect --incident
 skep cancel instance "$instance"
+
+variant 's/<bpmn:inclusiveGateway id="fork"/& default="large"/; /=amount > 1000/d'
+start '{"currency": "EUR"}'
+work audit
+expect --completed

@@ -10,3 +10,9 @@ task=$(echo "$open" | field userTaskKey)
 curl -fsS "http://$rest/v2/user-tasks/$task/form" | field formId | contains approval
 submit approve '{"approved": true}'
 expect --completed --variables '{"approved": true}'
+
+# Without zeebe:userTask, the task is a job.
+variant '/<zeebe:userTask/d; /<zeebe:formDefinition/d'
+start '{"manager": "ada"}'
+work io.camunda.zeebe:userTask
+expect --completed

@@ -10,6 +10,7 @@
 //! | `SKEP_MANUAL_CONSOLE` | if set, the server must serve the console |
 
 pub(crate) mod facts;
+mod modeling;
 pub(crate) mod page;
 mod server;
 mod terminal;

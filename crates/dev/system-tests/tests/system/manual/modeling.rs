@@ -1,24 +1,22 @@
 //! Checks `docs/modeling.md` against the files in `examples/modeling`, and runs their scenarios.
 
-use std::os::unix::fs::symlink;
-use std::path::PathBuf;
-use std::process::Command;
-use std::time::Duration;
+use super::page::Page;
+use super::terminal::Terminal;
+use super::{binary, root};
 
-use skep_system_tests::http::Http;
-use skep_system_tests::server::{Ports, Server};
-
-use super::root;
+const PAGE: &str = "docs/modeling.md";
+const EXAMPLES: &str = "examples/modeling";
+const FENCE: &str = "```";
 
 /// Stands for omitted lines in an excerpt.
 const OMISSION: &str = "<!-- ... -->";
 
 #[test]
 fn excerpts() {
-    let page = read("docs/modeling.md");
+    let page = read(PAGE);
     let mut sources = Vec::new();
     for file in files(&["bpmn", "dmn", "form"]) {
-        let path = format!("examples/modeling/{file}");
+        let path = format!("{EXAMPLES}/{file}");
         assert!(page.contains(&format!("(../{path})")), "the page does not link to {path}");
         if let Some(name) = file.strip_suffix(".bpmn") {
             let picture = format!("images/modeling/{name}.svg");
@@ -29,11 +27,11 @@ fn excerpts() {
     }
     // A block is an excerpt of the file that the page has linked to last.
     let mut source = None;
-    for (index, part) in page.split("```").enumerate() {
+    for (index, part) in page.split(FENCE).enumerate() {
         if index.is_multiple_of(2) {
             let linked = sources.iter().filter_map(|it| Some((part.rfind(it.0.as_str())?, it)));
             source = linked.max().map(|(_, it)| it).or(source);
-        } else if let Some(("xml" | "json", block)) = part.split_once('\n') {
+        } else if let Some(block) = excerpt(part) {
             let (path, text) = source.expect("a link precedes the block");
             let mut rest = text.as_str();
             for piece in block.split(OMISSION).map(unindented) {
@@ -46,45 +44,47 @@ fn excerpts() {
     }
 }
 
-#[test]
-fn scenarios() {
+#[tokio::test]
+async fn scenarios() {
     let _exclusive = skep_system_tests::exclusive();
-    let binary = skep_system_tests::binary("SKEP_MANUAL_BINARY").canonicalize().expect("a binary");
-    let temporary = tempfile::tempdir().expect("a temporary directory");
-    let directory = temporary.path();
-    symlink(&binary, directory.join("skep")).expect("the directory is writable");
-    let ports = Ports::reserve().expect("free ports");
-    let ledger = format!("localhost:{}", ports.rest);
-    let flags = ["--in-memory", "--virtual-time", "--connectors", "--connectors-allow", &ledger];
-    let (data, log) = (directory.join("data"), directory.join("serve.log"));
-    let server = Server::start(&binary, &data, &log, ports, &flags).expect("the server starts");
-    let management = Http::to(ports.management, Duration::from_secs(60));
-    for model in files(&["bpmn"]) {
-        let output = Command::new("/bin/sh")
-            .arg(examples().join(&model).with_extension("sh"))
-            .env_clear()
-            .env("PATH", format!("{}:/usr/bin:/bin", directory.display()))
-            .env("SKEP_ADDRESS", server.grpc_address())
-            .env("SKEP_REST_ADDRESS", server.rest_address())
-            .env("SKEP_MANAGEMENT", format!("127.0.0.1:{}", ports.management))
-            .output()
-            .expect("sh starts");
-        let printed =
-            String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        assert!(output.status.success(), "the scenario of {model} failed:\n{printed}");
-        assert!(!printed.contains("warning:"), "{model} has a warning:\n{printed}");
-        management.succeed("POST", "/actuator/cluster/purge", "").expect("the server is purged");
-        management.delete("/actuator/clock").expect("the clock is reset");
+    let page = without_excerpts(&read(PAGE));
+    let page = Page::parse(&page).unwrap_or_else(|error| panic!("{PAGE}: {error}"));
+    let links = [(binary(), "tools/bin/skep"), (root().join(EXAMPLES), EXAMPLES)];
+    let mut terminal = Terminal::new("modeling", &links);
+    terminal.run(r#"export PATH="$PWD/tools/bin:$PATH""#).await;
+    // The page's first command starts the server.
+    for command in page.commands() {
+        terminal.run(command).await;
     }
+    for command in &page.mentions {
+        terminal.check_usage(command).await;
+    }
+    for model in files(&["bpmn"]) {
+        terminal.run("curl -fsS -X POST localhost:9600/actuator/cluster/purge").await;
+        terminal.run("curl -fsS -X DELETE localhost:9600/actuator/clock").await;
+        terminal.run(&format!("sh {EXAMPLES}/{}", model.replace(".bpmn", ".sh"))).await;
+    }
+    terminal.close().await;
 }
 
-fn examples() -> PathBuf {
-    root().join("examples/modeling")
+/// The content of a fenced block, if it quotes a file.
+fn excerpt(block: &str) -> Option<&str> {
+    block.strip_prefix("xml\n").or_else(|| block.strip_prefix("json\n"))
+}
+
+/// [`Page`] accepts only commands and their output.
+fn without_excerpts(page: &str) -> String {
+    let kept = |(index, part): (usize, &str)| match excerpt(part) {
+        Some(_) => String::new(),
+        None if index.is_multiple_of(2) => part.to_owned(),
+        None => format!("{FENCE}{part}{FENCE}"),
+    };
+    page.split(FENCE).enumerate().map(kept).collect()
 }
 
 /// The names of the examples with these extensions.
 fn files(extensions: &[&str]) -> Vec<String> {
-    let entries = std::fs::read_dir(examples()).expect("the examples exist");
+    let entries = std::fs::read_dir(root().join(EXAMPLES)).expect("the examples exist");
     let mut names: Vec<String> = entries
         .map(|entry| entry.expect("the folder is readable").file_name().display().to_string())
         .filter(|name| name.rsplit_once('.').is_some_and(|(_, it)| extensions.contains(&it)))
