@@ -2,6 +2,8 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { DecisionInstance } from "../api/types.ts";
 import { Failed } from "../parts/small.tsx";
+import type { Definitions } from "./graph-layout.ts";
+import { asDmn13, hasLayout } from "./graph-source.ts";
 import "../diagram/diagram.css";
 
 interface Viewer {
@@ -14,9 +16,6 @@ interface Viewer {
     addMarker(id: string, marker: string): void;
   };
 }
-
-/** Files without diagram information are common, and have no graph. */
-export const hasGraph = (xml: string): boolean => /<(\w+:)?DMNShape\b/.test(xml);
 
 interface Props {
   xml: string;
@@ -32,15 +31,23 @@ export function Graph({ xml, evaluated = [], selected, onSelect }: Props) {
   const place = useRef<HTMLDivElement>(null);
   const [viewer, setViewer] = useState<Viewer>();
   const [error, setError] = useState<Error>();
+  /** The names of the elements that are not drawn. */
+  const [missing, setMissing] = useState<string[]>([]);
+  const isGenerated = !hasLayout(xml);
   useEffect(() => {
     let drawn: Viewer | undefined;
     let isGone = false;
     const draw = async () => {
       const { DmnModdle, DrdViewer } = await import("./graph-viewer.ts");
-      const { rootElement } = await DmnModdle().fromXML(xml, "dmn:Definitions");
+      const parsed = await DmnModdle().fromXML(asDmn13(xml), "dmn:Definitions");
+      const definitions: Definitions = parsed.rootElement;
+      if (isGenerated) (await import("./graph-layout.ts")).addGraphLayout(definitions);
       if (isGone) return;
       drawn = new DrdViewer({ container: place.current }) as Viewer;
-      await drawn.open(rootElement);
+      await drawn.open(definitions);
+      const registry = drawn.get("elementRegistry");
+      const absent = (definitions.drgElement ?? []).filter((it) => !registry.get(it.id));
+      setMissing(absent.map((it) => it.name || it.id));
       drawn.get("canvas").zoom("fit-viewport", "auto");
       drawn.on("element.click", ({ element }) => select.current(element.id));
       setViewer(drawn);
@@ -62,6 +69,12 @@ export function Graph({ xml, evaluated = [], selected, onSelect }: Props) {
   return (
     <section class="sheet diagram graph" aria-label="Decision requirements graph">
       <div class="canvas" ref={place} />
+      {(isGenerated || missing.length > 0) && (
+        <p class="layout-note quiet">
+          {isGenerated && "This layout is generated. "}
+          {missing.length > 0 && `Not shown: ${missing.join(", ")}.`}
+        </p>
+      )}
     </section>
   );
 }
