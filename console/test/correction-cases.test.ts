@@ -1,8 +1,7 @@
 /** What a correction plans and refuses in situations that the random models do not have. */
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { Plan, Policy } from "../src/correction/plan.ts";
-import { correctAll } from "../src/correction/run.ts";
-import { correctionServer, examineAll, NEVER } from "./correction-server.ts";
+import { correctAll, correctionServer, examineAll } from "./correction-server.ts";
 import { callActivity, constant, decision, line, script, task, userTask } from "./models.ts";
 
 const client = correctionServer("recorded");
@@ -49,10 +48,22 @@ async function only(id: string, element = "total", version = 1) {
   const { corrections, fix } = await examineAll(id, element, version);
   const [correction] = corrections;
   if (!correction || corrections.length > 1) throw new Error(`${corrections.length} corrections`);
-  const apply = async (policy: Policy) =>
-    [...(await correctAll(corrections, fix, policy, NEVER)).values()][0];
+  const apply = async (policy: Policy) => (await correctAll(corrections, fix, policy))[0];
   return { ...correction, apply };
 }
+
+/** Runs `race` after the console's last check, before the server gets the correction. */
+function beforeRequest(race: () => Promise<unknown>): void {
+  const send = fetch;
+  const spy = vi.spyOn(globalThis, "fetch").mockImplementation(async (url, init) => {
+    if (url === "/console/api/corrections") await race();
+    return send(url, init);
+  });
+  onTestFinished(() => spy.mockRestore());
+}
+
+const versionOf = async (processInstanceKey: string) =>
+  (await client().search("process-instances", { processInstanceKey }))[0]?.processDefinitionVersion;
 
 it("needs a choice for a job that has returned something, and then keeps or repeats it", async () => {
   for (const [policy, jobs, paid] of [
@@ -149,18 +160,77 @@ it("changes nothing in an instance that has moved on since the preview", async (
 });
 
 it.each([
-  ["activated", (type: string) => client().activate(type)],
-  ["completed", work],
-])("reports a job that is %s between the check and the write", async (id, race) => {
-  await faulty(id, [task("charge", "Charge", id)]);
+  ["written", { total: 120 }, "120", "'total'"],
+  ["read", { net: 2 }, "150", "'net'"],
+])("is rejected if a %s variable changes in the last moment", async (id, edit, total, name) => {
+  const key = await faulty(id);
+  await set(key, { net: 1 });
   const { apply } = await only(id);
-  const send = fetch;
-  const spy = vi.spyOn(globalThis, "fetch").mockImplementation(async (url, init) => {
-    if (init?.method === "PUT") await race(id);
-    return send(url, init);
-  });
-  onTestFinished(() => spy.mockRestore());
+  beforeRequest(() => set(key, edit));
+  expect(await apply("exclude")).toBe(
+    `not changed, because it has received a new value for ${name} since the preview`,
+  );
+  expect([await variable(key, "total"), await versionOf(key)]).toEqual([total, 1]);
+});
+
+it("is rejected if a job is completed in the last moment", async () => {
+  const key = await faulty("completed", [task("charge", "Charge", "completed")]);
+  const { apply } = await only("completed");
+  beforeRequest(() => work("completed"));
+  expect(await apply("exclude")).toBe("not changed, because it has moved on since the preview");
+  expect([await variable(key, "total"), await versionOf(key)]).toEqual(["150", 1]);
+});
+
+it("changes nothing if a worker has taken a job since the preview", async () => {
+  const key = await faulty("taken", [task("charge", "Charge", "taken")]);
+  const { apply } = await only("taken");
+  await client().activate("taken");
+  expect(await apply("exclude")).toMatch('not changed, because a worker has taken "Charge"');
+  expect(await variable(key, "total")).toBe("150");
+});
+
+it("reports a job that is activated between the check and the write", async () => {
+  await faulty("activated", [task("charge", "Charge", "activated")]);
+  const { apply } = await only("activated");
+  beforeRequest(() => client().activate("activated"));
   expect(await apply("exclude")).toMatch("may have used an old value");
+});
+
+it("changes nothing if a side branch has run to its end since the preview", async () => {
+  const hold = userTask("review", "Review");
+  hold.xml +=
+    '<bpmn:boundaryEvent id="told" attachedToRef="review" cancelActivity="false"><bpmn:messageEventDefinition messageRef="m"/></bpmn:boundaryEvent><bpmn:sequenceFlow id="to-copy" sourceRef="told" targetRef="copy"/>';
+  hold.xml += script("copy", "Copy", "total").xml;
+  const key = await faulty("branch", [hold], undefined, message("3"));
+  const { apply } = await only("branch");
+  await correlate("3");
+  expect(await apply("exclude")).toBe("not changed, because it has changed since the preview");
+  expect([await variable(key, "total"), await variable(key, "copy")]).toEqual(["150", "150"]);
+});
+
+it("rolls back the migration and the values if a later step is rejected", async () => {
+  const key = await faulty("undone", [task("charge", "Charge", "undone")]);
+  await work("undone", { paid: 150 });
+  const { plans, apply } = await only("undone");
+  Object.assign((plans.repeat as Plan).rerun ?? {}, { elementId: "missing" });
+  expect(await apply("repeat")).toMatch("not changed, because the engine rejected a step");
+  expect([await variable(key, "total"), await versionOf(key)]).toEqual(["150", 1]);
+});
+
+it("splits large corrections, and leaves out only one that exceeds a request", async () => {
+  const version = (mark: string) => [script("text", "Mark", `text + &quot;${mark}&quot;`), HOLD];
+  await deploy("large", version("?"));
+  for (const length of [300_000, 2_200_000, 300_000])
+    await start("large", { text: "x".repeat(length) });
+  await deploy("large", version("!"));
+  const { corrections, fix } = await examineAll("large", "text");
+  const before = await client().count("batch-operations");
+  expect(await correctAll(corrections, fix, "exclude")).toEqual([
+    null,
+    "not changed, because its values exceed a request",
+    null,
+  ]);
+  expect(await client().count("batch-operations")).toBe(before + 2);
 });
 
 it("opens a subscription again whose correlation key was wrong", async () => {

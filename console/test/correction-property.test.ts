@@ -1,13 +1,12 @@
 /**
- * Random models with a planted fault, random progress, then the correction, which may be interrupted: every instance
- * ends as one that ran on the fixed model, and none changes unless it is corrected.
+ * Random models with a planted fault, random progress, then the correction: every instance ends as one that ran on the
+ * fixed model, and none changes unless it is corrected. A plan that is sent twice is applied once.
  * `SKEP_CORRECTION_SEEDS=200` runs more seeds, and `SKEP_CORRECTION_SEED` sets the first.
  */
 import { expect, it } from "vitest";
 import type { Job, ProcessInstance } from "../src/api/types.ts";
 import type { Fix } from "../src/correction/fix.ts";
-import { correctAll, requestsOf } from "../src/correction/run.ts";
-import { correctionServer, examineAll, NEVER } from "./correction-server.ts";
+import { correctAll, correctionServer, examineAll } from "./correction-server.ts";
 import { Random } from "./random-form/random.ts";
 import { RandomModel, VARIABLES } from "./random-process/model.ts";
 
@@ -127,20 +126,17 @@ it.each(SEEDS)("corrected instances equal those of the fixed model: seed %d", as
   const repeated = new Set<string | null>();
   const changed = new Set<string | null>();
   for (const policy of ["exclude", "repeat"] as const) {
-    for (const { instance, plans } of (await examine()).corrections) {
-      const plan = plans[policy];
-      if (typeof plan === "string") continue;
-      changed.add(instance.businessId);
-      if (policy === "repeat") repeated.add(instance.businessId);
-      // The browser closes before the last request.
-      const requests = requestsOf(plan, first.fix);
-      for (const send of requests.slice(0, random.below(requests.length))) await send();
-    }
     const { fix, corrections } = await examine();
     const planned = corrections.filter((it) => typeof it.plans[policy] !== "string");
     expect(planned.flatMap((it) => it.caveats)).toEqual([]);
-    const results = await correctAll(planned, fix, policy, NEVER);
-    expect([...results.values()]).toEqual(planned.map(() => null));
+    for (const { instance } of planned) {
+      changed.add(instance.businessId);
+      if (policy === "repeat") repeated.add(instance.businessId);
+    }
+    expect(await correctAll(planned, fix, policy)).toEqual(planned.map(() => null));
+    const corrected = await Promise.all(ids.map(stepsOf));
+    for (const it of await correctAll(planned, fix, policy)) expect(it).toMatch(/^not changed/);
+    expect(await Promise.all(ids.map(stepsOf))).toEqual(corrected);
     for (const [at, id] of ids.entries())
       if (!changed.has(id)) expect(await stepsOf(id), id).toEqual(steps[at]);
   }

@@ -31,7 +31,7 @@ interface Options {
 }
 
 export async function findCandidates(fix: Fix, options: Options): Promise<Candidates> {
-  const { keys, signal, onProgress } = options;
+  const { keys, signal } = options;
   const { processDefinitionId, tenantId } = fix.definition;
   const filter = {
     processDefinitionId,
@@ -56,13 +56,7 @@ export async function findCandidates(fix: Fix, options: Options): Promise<Candid
     findFirst("process-instances", { filter: { ...filter, ...hasEnded(false) } }, 1, signal),
   ]);
   const { units, ended, hidden } = await unitsOf([...active.items, ...called.items]);
-  const examined = new Map<Unit, Correction | undefined>();
-  await forEach(units, signal, async (unit) => {
-    examined.set(unit, await examine(unit, fix).catch((error) => unexamined(unit, error)));
-    onProgress?.(examined.size, units.length);
-  });
-  signal.throwIfAborted();
-  const corrections = units.flatMap((it) => examined.get(it) ?? []);
+  const corrections = await examineEach(units, fix, options);
   return {
     corrections,
     unaffected: units.length - corrections.length,
@@ -70,6 +64,21 @@ export async function findCandidates(fix: Fix, options: Options): Promise<Candid
     hidden,
     hasMore: isPartial(active) || isPartial(called),
   };
+}
+
+/** Returns the corrections of the units that the fix affects, in their order. */
+export async function examineEach(
+  units: readonly Unit[],
+  fix: Fix,
+  { signal, onProgress }: Options,
+): Promise<Correction[]> {
+  const examined = new Map<Unit, Correction | undefined>();
+  await forEach(units, signal, async (unit) => {
+    examined.set(unit, await examine(unit, fix).catch((error) => unexamined(unit, error)));
+    onProgress?.(examined.size, units.length);
+  });
+  signal.throwIfAborted();
+  return units.flatMap((it) => examined.get(it) ?? []);
 }
 
 /** One unreadable instance does not stop the others. */

@@ -1,7 +1,7 @@
 /** Compares the instances that have passed an element with its latest version, and corrects those that differ. */
-import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
+import { useQuery, useQueryClient } from "@tanstack/preact-query";
 import type { ComponentChildren } from "preact";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { useModel } from "../api/ask.ts";
 import { count, many } from "../format.ts";
 import { labelsOf } from "../model/elements.ts";
@@ -11,13 +11,13 @@ import { Button, Failed, Loading, Nothing } from "../parts/small.tsx";
 import { toggled } from "../parts/table.tsx";
 import { latestProcess } from "../processes/latest.ts";
 import { type Candidates, findCandidates, INSTANCES_MAX } from "./candidates.ts";
-import type { Correction } from "./examine.ts";
+import { type Correction, keyOf } from "./examine.ts";
 import { type Fix, loadFix } from "./fix.ts";
-import { Outcome } from "./outcome.tsx";
+import { OperationLinks, Outcome } from "./outcome.tsx";
 import type { Policy } from "./plan.ts";
 import { InstanceList, PolicyChoice, Preview, Reasons } from "./preview.tsx";
-import { correctAll, type Results } from "./run.ts";
 import type { Subject } from "./subject.ts";
+import { useRun } from "./use-run.ts";
 
 /** What the dialog shows is what it does, so nothing is read again behind the user's back. */
 const READ_ONCE = { staleTime: "static", gcTime: 0 } as const;
@@ -106,32 +106,32 @@ interface ReviewProps {
   onClose: () => void;
 }
 
-const keyOf = (it: Correction): string => it.instance.processInstanceKey;
+const withCaveats = (all: readonly Correction[]): string[] =>
+  all.filter((it) => it.caveats.length > 0).map(keyOf);
 
-function Review({ fix, candidates, onBegin, onClose }: ReviewProps) {
-  const { corrections, unaffected } = candidates;
+function Review({ fix, candidates: first, onBegin, onClose }: ReviewProps) {
   const [policy, setPolicy] = useState<Policy>("exclude");
   const [excluded, setExcluded] = useState<ReadonlySet<string>>(
-    () => new Set(corrections.filter((it) => it.caveats.length > 0).map(keyOf)),
+    () => new Set(withCaveats(first.corrections)),
   );
-  const [results, setResults] = useState<Results>(new Map());
-  const [progress, setProgress] = useState(0);
-  const stop = useRef(new AbortController());
-  useEffect(() => () => stop.current.abort(), []);
-  const run = useMutation({
-    mutationFn: async (chosen: readonly Correction[]) => {
-      onBegin();
-      setProgress(0);
-      stop.current = new AbortController();
-      const more = await correctAll(chosen, fix, policy, stop.current.signal, setProgress);
-      setResults((before) => new Map([...before, ...more]));
-    },
-  });
-  if (run.isPending) {
-    return (
-      <Progress of={[progress, run.variables.length]}>
-        done. Keep this dialog open.
-        <Button onClick={() => stop.current.abort()}>Stop</Button>
+  const run = useRun(fix, first, (all) =>
+    setExcluded((before) => new Set([...before, ...withCaveats(all)])),
+  );
+  const { candidates, results, correct } = run;
+  const { corrections, unaffected } = candidates;
+  if (correct.isPending) {
+    const keys = correct.variables.map((it) => keyOf(it.correction));
+    const sent = keys.filter((it) => results.has(it));
+    const done = sent.filter((it) => results.get(it) !== undefined);
+    return run.isSending ? (
+      <Progress of={[sent.length, keys.length]}>
+        sent. Keep this dialog open.
+        <Button onClick={run.stop}>Stop</Button>
+      </Progress>
+    ) : (
+      <Progress of={[done.length, sent.length]}>
+        done. It continues if you close this page.
+        <OperationLinks keys={run.operations} />
       </Progress>
     );
   }
@@ -141,11 +141,15 @@ function Review({ fix, candidates, onBegin, onClose }: ReviewProps) {
     return typeof plan === "string" ? [] : [{ correction, plan }];
   });
   const chosen = planned.filter((it) => !excluded.has(keyOf(it.correction)));
-  const apply = (end?: number) => run.mutate(chosen.slice(0, end).map((it) => it.correction));
+  const apply = (end?: number) => {
+    onBegin();
+    correct.mutate(chosen.slice(0, end));
+  };
   const repeats = policy === "repeat" && chosen.some((it) => it.plan.rerun);
   return (
     <>
-      {results.size > 0 && <Outcome corrections={corrections} results={results} />}
+      <Failed error={correct.error} />
+      {results.size > 0 && <Outcome run={run} />}
       <p>
         {fix.decision && `Compared with version ${fix.decision.version} of its decision. `}
         {unaffected > 0 &&

@@ -31,6 +31,8 @@ export interface Correction extends Unit {
   dependents: string[];
 }
 
+export const keyOf = (it: Unit): string => it.instance.processInstanceKey;
+
 export const ENDED = "has ended";
 
 /** Without their keys, equal errors form one group. */
@@ -84,7 +86,11 @@ async function planRestart({ instance, passed }: Unit, fix: Fix): Promise<Plan |
   const [only, other] = await findAll("element-instances", filter, { max: 2 });
   if (other || only?.state !== "ACTIVE" || only.processDefinitionKey !== target.key) return;
   const { elementInstanceKey, elementInstanceScopeKey } = only;
+  const all = await findAll("element-instances", { processInstanceKey, state: "ACTIVE" });
+  const active = all.map((it) => it.elementInstanceKey).filter((it) => it !== processInstanceKey);
   return {
+    preconditions: [{ processInstanceKey, active, expected: new Map() }],
+    waitingJobs: [],
     migrations: [],
     writes: [],
     rerun: {

@@ -1,30 +1,25 @@
-/** What came of a correction, with the incidents that its instances have now. */
+/** What came of a correction: its batch operations, each instance's outcome, and the incidents that they have now. */
 import { useQuery } from "@tanstack/preact-query";
+import { address } from "../address.ts";
 import { findFirst } from "../api/paging.ts";
-import { many } from "../format.ts";
-import { Failed, InstanceLink } from "../parts/small.tsx";
-import type { Correction } from "./examine.ts";
+import { count, many } from "../format.ts";
+import { Button, Failed, InstanceLink } from "../parts/small.tsx";
+import { keyOf } from "./examine.ts";
 import { Reasons } from "./preview.tsx";
-import type { Results } from "./run.ts";
+import type { Run } from "./use-run.ts";
 
 const POLL_MS = 2_000;
 
-interface Props {
-  corrections: readonly Correction[];
-  results: Results;
-}
-
-export function Outcome({ corrections, results }: Props) {
-  const instances = corrections.map((it) => it.instance);
-  const done = instances.filter((it) => results.get(it.processInstanceKey) === null);
-  const failed = instances.flatMap((instance) => {
-    const reason = results.get(instance.processInstanceKey);
-    return reason ? [{ instance, reason }] : [];
+export function Outcome({ run }: { run: Run }) {
+  const { candidates, results, canFollow, examine } = run;
+  const reached = candidates.corrections.filter((it) => results.has(keyOf(it)));
+  const done = reached.filter((it) => results.get(keyOf(it)) === null);
+  const failed = reached.flatMap((correction) => {
+    const reason = results.get(keyOf(correction));
+    return reason ? [{ ...correction, reason }] : [];
   });
-  const filter = {
-    processInstanceKey: { $in: done.map((it) => it.processInstanceKey) },
-    hasIncident: true,
-  };
+  const pending = reached.length - done.length - failed.length;
+  const filter = { processInstanceKey: { $in: done.map(keyOf) }, hasIncident: true };
   const { data, error } = useQuery({
     queryKey: ["correction-outcome", filter],
     queryFn: ({ signal }) => findFirst("process-instances", { filter }, 1, signal),
@@ -38,17 +33,48 @@ export function Outcome({ corrections, results }: Props) {
     <>
       <p class={isGood ? "told" : "told warned"} role="status">
         <span>
-          {done.length === 1 && done[0] ? (
-            <InstanceLink of={done[0]} />
+          {canFollow && (
+            <>
+              {done.length === 1 && done[0] ? (
+                <InstanceLink of={done[0].instance} />
+              ) : (
+                many(done.length, "instance")
+              )}{" "}
+              corrected.{" "}
+            </>
+          )}
+          {failing > 0 && `${many(failing, "has", "have")} an incident now. `}
+          {pending > 0 && `${many(pending, "instance was", "instances were")} sent. `}
+          {canFollow ? (
+            <OperationLinks keys={run.operations} />
           ) : (
-            many(done.length, "instance")
-          )}{" "}
-          corrected.
-          {failing > 0 && ` ${many(failing, "has", "have")} an incident now.`}
+            "Outcomes need the permission READ on BATCH."
+          )}
         </span>
       </p>
-      <Failed error={error} />
+      <Failed error={error ?? examine.error} />
       <Reasons of={failed} />
+      {failed.length > 0 && (
+        <div>
+          <Button disabled={examine.isPending} onClick={() => examine.mutate(failed)}>
+            Examine {count(failed.length)} again
+          </Button>
+        </div>
+      )}
     </>
   );
 }
+
+/** They open beside the dialog, which keeps the remaining instances. */
+export const OperationLinks = ({ keys }: { keys: readonly string[] }) => (
+  <>
+    {keys.map((key, at) => (
+      <span key={key}>
+        {at > 0 && ", "}
+        <a href={address(["operations", key])} target="_blank" rel="noreferrer">
+          Batch operation{keys.length > 1 && ` ${at + 1}`}
+        </a>
+      </span>
+    ))}
+  </>
+);

@@ -2,6 +2,7 @@
 import type { Mapped } from "../operations/actions.ts";
 import { counterpart, isJoin, leadsTo, type Node } from "./definition.ts";
 import type { Fix } from "./fix.ts";
+import { type Precondition, preconditionsOf } from "./precondition.ts";
 import type { Replayed } from "./replay.ts";
 import type { Change } from "./runs.ts";
 import { chainOf, differing, mentions } from "./scopes.ts";
@@ -24,7 +25,6 @@ export interface Rerun {
   elementId: string;
   name: string;
   ancestorKey: string;
-  /** Naming the active elements by key makes a stale modification fail. */
   terminate: ({ elementInstanceKey: string } | { elementId: string })[];
 }
 
@@ -34,6 +34,9 @@ export interface Effect {
 }
 
 export interface Plan {
+  preconditions: Precondition[];
+  /** The elements whose jobs get the new values. No worker may take one before that. */
+  waitingJobs: { key: string; name: string }[];
   migrations: { processInstanceKey: string; mapping: Mapped[] }[];
   /** The innermost scopes first. */
   writes: Write[];
@@ -81,7 +84,10 @@ export function planFor(replayed: Replayed, fix: Fix, policy: Policy): Plan | st
   }
   const migrations = migrationsOf(trace.visits, region, fix);
   if (typeof migrations === "string") return migrations;
+  const waiting = replayed.waiting.filter((it) => !region.has(it));
   return {
+    preconditions: preconditionsOf(replayed, writes),
+    waitingJobs: waiting.map(({ key, node }) => ({ key, name: node.name })),
     migrations,
     writes,
     ...(cut && { rerun: cut.rerun }),

@@ -6,6 +6,7 @@ import { InstanceLink } from "../parts/small.tsx";
 import type { Correction } from "./examine.ts";
 import type { Effect, Plan, Policy } from "./plan.ts";
 import type { Change } from "./runs.ts";
+import type { Planned } from "./submit.ts";
 
 const ROWS = 50;
 /** Characters of a value that is shown unfolded. */
@@ -72,7 +73,7 @@ function Difference({ name, before = "not set", after = "not set" }: Change) {
 }
 
 interface ListProps {
-  planned: readonly { correction: Correction; plan: Plan }[];
+  planned: readonly Planned[];
   /** The id of the fixed process. */
   process: string;
   excluded: ReadonlySet<string>;
@@ -104,7 +105,7 @@ export function InstanceList({ planned, process, excluded, onToggle }: ListProps
   );
 }
 
-function Row({ correction, plan, process }: ListProps["planned"][number] & { process: string }) {
+function Row({ correction, plan, process }: Planned & { process: string }) {
   const { instance, results, caveats } = correction;
   const isWritten = (result: Change) =>
     plan.writes.some((it) => it.name === result.name && it.after === result.after);

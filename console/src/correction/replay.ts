@@ -18,6 +18,8 @@ export interface Replayed {
   uses: Use[];
   /** The element instances that may have used an old value, also if an earlier correction has kept them. */
   dependents: Visit[];
+  /** The active elements whose jobs get the fixed values, unless a worker takes them first. */
+  waiting: Visit[];
   /** The results of the fixed element in the first pass in which they differ. */
   results: Change[];
   /** Why the user has to select the instance. */
@@ -71,6 +73,7 @@ class Replay {
       runs,
       uses: uses.all.filter((it) => !isAccepted(it)),
       dependents: [...uses.all.map((it) => it.visit), ...(await uses.taken())],
+      waiting: uses.waiting,
       results: this.results,
       caveats: [...this.caveats],
     };

@@ -66,6 +66,8 @@ export interface Trace {
   events: Event[];
   /** The tokens that no element has taken. */
   tokens: Token[];
+  /** The number of recorded steps, by process instance key. */
+  lengths: Map<string, number>;
 }
 
 /** An element instance with all that it contains and all that its tokens have led to. */
@@ -80,7 +82,7 @@ export function regionOf({ visits }: Trace, start: Visit): Set<Visit> {
 
 /** `isRestart` tells whether an element that a modification activates takes the place of an earlier visit. */
 export function traceOf(history: History, isRestart: (node: Node, of: Visit) => boolean): Trace {
-  const trace: Trace = { visits: [], events: [], tokens: [] };
+  const trace: Trace = { visits: [], events: [], tokens: [], lengths: new Map() };
   new Tracer(trace, history, undefined, isRestart).run();
   return trace;
 }
@@ -107,6 +109,7 @@ class Tracer {
 
   run(): void {
     const { steps, instance } = this.history;
+    this.trace.lengths.set(instance.processInstanceKey, steps.length);
     // The initial variables precede the activation of their scope.
     const root = steps.find((it) => it.elementType === "PROCESS");
     if (!root) throw new Error(`The history of ${instance.processInstanceKey} has no start.`);

@@ -1,5 +1,6 @@
 /** The steps that have met a differing value, and whose reaction to the fixed one cannot be computed. */
-import { findFirst } from "../api/paging.ts";
+import { findAll } from "../api/paging.ts";
+import type { Job } from "../api/types.ts";
 import type { Runs } from "./runs.ts";
 import { type Assignment, chainOf, mentions } from "./scopes.ts";
 import type { Transition, Visit } from "./trace.ts";
@@ -27,6 +28,8 @@ const OF_JOBS = /^JOB|UNHANDLED|LISTENER/;
 
 export class Uses {
   all: Use[] = [];
+  /** The active elements that see a differing variable, and whose jobs no worker holds. */
+  readonly waiting: Visit[] = [];
   /** The differing variables that a job could see when it was created. */
   private readonly seen = new Map<Visit, string[]>();
   /** The elements whose jobs were open when a command changed a differing variable. */
@@ -107,14 +110,19 @@ export class Uses {
     } else if (names && visit.loop !== "body") {
       if (node.call && !called)
         this.add(visit, "path", `has passed the old ${names} to a process without history`);
-      if (node.actor === "worker" && (await isHeld(visit.key)))
+      if (node.actor !== "worker") return;
+      if (await isHeld(visit.key))
         this.add(visit, "result", `is at a worker with the old ${names}`);
+      else this.waiting.push(visit);
     }
   }
 }
 
-/** Whether a worker has activated the element's job. */
-async function isHeld(elementInstanceKey: string): Promise<boolean> {
-  const filter = { elementInstanceKey, deadline: { $exists: true }, endTime: { $exists: false } };
-  return (await findFirst("jobs", { filter }, 1)).items.length > 0;
+const isHeld = async (key: string): Promise<boolean> => (await heldJobs([key])).length > 0;
+
+/** The jobs of these element instances that a worker has activated. */
+export async function heldJobs(keys: readonly string[]): Promise<Job[]> {
+  if (keys.length === 0) return [];
+  const isActivated = { deadline: { $exists: true }, endTime: { $exists: false } };
+  return findAll("jobs", { elementInstanceKey: { $in: keys }, ...isActivated });
 }

@@ -102,6 +102,9 @@ export const missingPermission = (
 ): ProcessPermission | undefined =>
   PERMISSIONS[action.id][0].find((it) => !access.canProcess(it, process));
 
+export const mayStartBatch = (access: Access, action: Action): boolean =>
+  access.can("BATCH:CREATE") || access.can(`BATCH:${PERMISSIONS[action.id][1]}`);
+
 /** Whether the user may apply the action to this many instances. More than one need a batch operation. */
 export const isOffered = (
   access: Access,
@@ -110,9 +113,7 @@ export const isOffered = (
   instances = 1,
 ): boolean =>
   missingPermission(access, action, process) === undefined &&
-  (instances <= 1 ||
-    access.can("BATCH:CREATE") ||
-    access.can(`BATCH:${PERMISSIONS[action.id][1]}`));
+  (instances <= 1 || mayStartBatch(access, action));
 
 export interface Mapped {
   sourceElementId: string;

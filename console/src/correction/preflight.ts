@@ -1,0 +1,46 @@
+/** Finds the changes since a preview that the engine's precondition does not cover, directly before a plan is sent. */
+
+import { post } from "../api/client.ts";
+import type { ProcessInstanceStep as Step } from "../api/schema.ts";
+import type { Found } from "../api/types.ts";
+import { STEPS_MAX } from "./history.ts";
+import type { Plan } from "./plan.ts";
+import type { Precondition } from "./precondition.ts";
+import { heldJobs } from "./uses.ts";
+
+/** New steps that are read. An instance with more counts as changed. */
+const NEW_STEPS_MAX = 100;
+
+/** Returns why the plan must not be sent, if it must not. */
+export async function preflight(plan: Plan): Promise<string | undefined> {
+  let hasChanged = false;
+  for (const it of plan.preconditions) {
+    const { steps, hasMore } = await stepsSince(it);
+    // The engine rejects it, and so records the outcome with the operation.
+    if (steps.some((step) => endsActive(step, it))) return undefined;
+    hasChanged ||= hasMore || !steps.every((step) => isCompared(step, it));
+  }
+  if (hasChanged) return "it has changed since the preview";
+  const [held] = await heldJobs(plan.waitingJobs.map((it) => it.key));
+  const job = held && plan.waitingJobs.find((it) => it.key === held.elementInstanceKey);
+  return job && `a worker has taken "${job.name}" with an old value since the preview`;
+}
+
+async function stepsSince({ processInstanceKey, steps: from }: Precondition) {
+  if (from === undefined) return { steps: [], hasMore: false };
+  const path = `/v2/process-instances/${processInstanceKey}/steps/search`;
+  // A page that starts at an offset has to end within the search window.
+  const limit = Math.min(NEW_STEPS_MAX, STEPS_MAX - from);
+  const { items, page } = await post<Found<Step>>(path, { page: { from, limit } });
+  const hasMore = page.hasMoreTotalItems === true || page.totalItems > from + items.length;
+  return { steps: items, hasMore };
+}
+
+const endsActive = ({ type, elementInstanceKey }: Step, { active }: Precondition): boolean =>
+  (type === "ELEMENT_COMPLETED" || type === "ELEMENT_TERMINATED") &&
+  active.includes(elementInstanceKey ?? "");
+
+/** Whether a step changes nothing but a variable that the engine compares. */
+const isCompared = ({ type, scopeKey, name }: Step, { expected }: Precondition): boolean =>
+  type === "COMMAND" ||
+  (type === "VARIABLE_UPDATED" && expected.get(scopeKey ?? "")?.has(name ?? "") === true);
