@@ -5,7 +5,7 @@ import { loadedServer } from "./loaded-server.ts";
 import { constant, decision, line, script, task, userTask } from "./models.ts";
 import type { Person } from "./person.ts";
 
-const loaded = loadedServer(["--variable-history", "invoice,rated,paused,billed"]);
+const loaded = loadedServer(["--variable-history", "invoice,rated,paused,billed,closed,edited"]);
 const WIDE = { viewport: { width: 1280, height: 900 } };
 const POLL = { timeout: 20_000 };
 const BOUND = (id: string) => `<zeebe:formDefinition formId="${id}" bindingType="deployment"/>`;
@@ -88,12 +88,12 @@ it("leads from a replayed step through the editor to correct totals", async () =
   await me.press("Correct 38 and repeat steps");
   await me.sees("38 instances corrected.");
   await me.sees("1 instance: not changed, because it has moved on");
+  await me.press("Examine 1 again");
+  await me.press("Correct 1 and repeat steps");
+  await me.sees("39 instances corrected.");
   await me.press("Close");
   await me.press('Correct the instances that passed "Add tax"…');
-  await me.sees("38 instances are not affected");
-  await me.page.getByLabel(/^Repeat them/).check();
-  await me.press("Correct 1 and repeat steps");
-  await me.sees(`${keys[35]} corrected.`);
+  await me.sees("39 instances are not affected");
 
   expect(await valuesOf("total", keys)).toEqual(nets.map((it) => String((it * 119) / 100)));
   const open = { type: "inv-book", state: { $in: ["CREATED", "MIGRATED"] } };
@@ -104,6 +104,84 @@ it("leads from a replayed step through the editor to correct totals", async () =
   expect(
     await client().count("user-tasks", { processDefinitionId: "invoice", state: "CREATED" }),
   ).toBe(39);
+});
+
+/** Instances with the total 150 instead of 105 that have passed a job, and the dialog that offers their correction. */
+async function preview(process: string, length: number) {
+  const version = (fee: number) => ({
+    "a.bpmn": line(process, process, [
+      script("total", "Fee", `total + ${fee}`),
+      task("charge", "Charge", process),
+      userTask("ship", "Ship"),
+    ]),
+  });
+  await loaded.server.deploy(version(50));
+  const keys: string[] = [];
+  for (let at = 0; at < length; at++) keys.push(await start(process, { total: 100 }));
+  for (const job of await client().search("jobs", { type: process }))
+    await client().request("POST", `/v2/jobs/${job.jobKey}/completion`, {});
+  await loaded.server.deploy(version(5));
+  const me = await loaded.as("admin", `/instances/${keys[0]}?replay=last`, WIDE);
+  await me.page.locator('.diagram [data-element-id="total"]').click();
+  await me.press("Correct instances…");
+  await me.sees(`${length} instances can be corrected`);
+  return { me, keys };
+}
+
+it("finishes a correction whose page is closed at once, and lists it under Operations", async () => {
+  const { me, keys } = await preview("closed", 12);
+  await me.page.getByLabel(/^Repeat them/).check();
+  // The page never receives the response.
+  const accepted = Promise.withResolvers<{ batchOperationKey: string }>();
+  await me.page.route("**/console/api/corrections", async (route) =>
+    accepted.resolve((await route.fetch()).json()),
+  );
+  await me.press("Correct 12 and repeat steps");
+  const { batchOperationKey } = await accepted.promise;
+  await me.page.close();
+
+  const next = await loaded.as("admin", "/operations", WIDE);
+  const row = next.page.locator(`tr[data-key="${batchOperationKey}"]`);
+  for (const name of ["closed", "<default>"])
+    await row.getByRole("cell", { name, exact: true }).waitFor();
+  await row.getByRole("link", { name: "Correction" }).click();
+  await next.sees("12 corrected");
+  await next.sees("Tenant: <default> · Process: closed");
+  const outcomes = next.page.getByRole("cell", { name: "Corrected", exact: true });
+  await expect.poll(() => outcomes.count(), POLL).toBe(12);
+  expect(await next.barriers()).toEqual([]);
+  expect(await valuesOf("total", keys)).toEqual(keys.map(() => "105"));
+  const migrated = { processDefinitionId: "closed", processDefinitionVersion: 2 };
+  expect(await client().count("process-instances", migrated)).toBe(12);
+  expect(await client().count("jobs", { type: "closed", state: "CREATED" })).toBe(12);
+  expect(
+    await client().count("user-tasks", { processDefinitionId: "closed", state: "CREATED" }),
+  ).toBe(0);
+});
+
+it("rejects an instance that has changed since the preview, and examines it again", async () => {
+  const { me, keys } = await preview("edited", 2);
+  const variables = { total: 120 };
+  await client().request("PUT", `/v2/element-instances/${keys[1]}/variables`, { variables });
+  await me.press("Correct 2");
+  const reason = "because it has received a new value for 'total' since the preview";
+  await me.sees(`${keys[0]} corrected.`);
+  await me.sees(`1 instance: not changed, ${reason}`);
+  expect(await valuesOf("total", keys)).toEqual(["105", "120"]);
+  const migrated = { processDefinitionId: "edited", processDefinitionVersion: 2 };
+  expect(await client().count("process-instances", migrated)).toBe(1);
+  expect(await me.barriers()).toEqual([]);
+
+  await me.press("Examine 1 again");
+  await me.sees("total: 120 → 105");
+  await me.sees("Check it first: total was changed");
+  expect(await me.page.getByLabel(`Correct ${keys[1]}`).isChecked()).toBe(false);
+
+  const link = me.page.getByRole("link", { name: "Batch operation" });
+  await me.page.goto((await link.getAttribute("href")) ?? "");
+  await me.page.getByRole("heading", { name: "Correction" }).waitFor();
+  await me.sees("1 corrected · 1 failed");
+  await me.sees(`${keys[1]} Not changed, ${reason}`);
 });
 
 it("corrects a decision without a migration, and offers nothing to a reader", async () => {

@@ -7,6 +7,7 @@ import type { BatchOperation } from "../api/types.ts";
 import { many } from "../format.ts";
 import { Dialog } from "../parts/dialog.tsx";
 import { Button, Failed } from "../parts/small.tsx";
+import { Subjects } from "./subjects.tsx";
 
 export const isOpen = (it: BatchOperation): boolean =>
   ["ACTIVE", "CREATED", "SUSPENDED"].includes(it.state);
@@ -46,6 +47,7 @@ export function Controls({ operation }: { operation: BatchOperation }) {
       <Failed error={command.error} />
       {isOffered && isConfirming && (
         <Dialog title="Cancel batch operation" onClose={() => setIsConfirming(false)}>
+          <Subjects of={operation} />
           <p class="failed">
             Canceling skips {many(remaining, "remaining item")}. Items that are already processed
             are not rolled back. A canceled operation cannot be resumed.

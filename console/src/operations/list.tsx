@@ -1,9 +1,10 @@
 /** All batch operations on the server. */
+import { useAccess } from "../access/context.ts";
 import { address, usePlace } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
 import { parameter, sortBy } from "../api/parameters.ts";
 import type { BatchOperation } from "../api/types.ts";
-import { count, words } from "../format.ts";
+import { count } from "../format.ts";
 import { Csv } from "../parts/csv.tsx";
 import { enumOptions, FilterBar, SelectFilter, TextFilter } from "../parts/filter.tsx";
 import { PagedList } from "../parts/list.tsx";
@@ -11,6 +12,7 @@ import { Time } from "../parts/small.tsx";
 import type { Column } from "../parts/table.tsx";
 import { processedOf } from "./controls.tsx";
 import { FailedCount, OperationState } from "./result.tsx";
+import { subjectColumns, titleOf } from "./subjects.tsx";
 
 /** The change stream does not report batch operations. */
 export const LIST_POLL_MS = 3_000;
@@ -32,17 +34,18 @@ const STATES = ["ACTIVE", "SUSPENDED", "COMPLETED", "CANCELED"];
 export const actorOf = ({ actorId, actorType }: BatchOperation): string =>
   actorId ? `${actorId}${actorType === "CLIENT" ? " (client)" : ""}` : "Anonymous";
 
+const TYPE: Column<BatchOperation> = {
+  title: "Type",
+  kind: "wide",
+  sort: "operationType",
+  cell: (it) => (
+    <a href={address(["operations", it.batchOperationKey])} title={it.batchOperationKey}>
+      {titleOf(it)}
+    </a>
+  ),
+};
+
 const COLUMNS: readonly Column<BatchOperation>[] = [
-  {
-    title: "Type",
-    kind: "wide",
-    sort: "operationType",
-    cell: (it) => (
-      <a href={address(["operations", it.batchOperationKey])} title={it.batchOperationKey}>
-        {words(it.batchOperationType)}
-      </a>
-    ),
-  },
   { title: "State", sort: "state", cell: (it) => <OperationState of={it} /> },
   {
     title: "Progress",
@@ -70,6 +73,7 @@ const COLUMNS: readonly Column<BatchOperation>[] = [
 ];
 
 export function OperationList() {
+  const access = useAccess();
   const { query } = usePlace();
   const sort = parameter(query, "sort") ?? "-startDate";
   const search = {
@@ -99,7 +103,7 @@ export function OperationList() {
         list={list}
         label="Batch operations"
         what="batch operations"
-        columns={COLUMNS}
+        columns={[TYPE, ...subjectColumns(access), ...COLUMNS]}
         keyOf={(it) => it.batchOperationKey}
         sort={sort}
       />

@@ -3,16 +3,17 @@
 import { address } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
 import type { BatchItem, BatchOperation } from "../api/types.ts";
-import { words } from "../format.ts";
 import { Csv } from "../parts/csv.tsx";
 import { PagedList } from "../parts/list.tsx";
 import { Failed, Key, Loading, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
+import { outcomeOf } from "./correction.ts";
 import { ItemKey, itemTitle } from "./item.tsx";
 import { actorOf, LIST_POLL_MS } from "./list.tsx";
 import { FailedItems, StillOpen, Summary, useOperation } from "./progress.tsx";
+import { Subjects, titleOf } from "./subjects.tsx";
 
 export function OperationPage({ operation }: { operation: string }) {
   const { data: it, error } = useOperation(operation);
@@ -21,7 +22,7 @@ export function OperationPage({ operation }: { operation: string }) {
       <header>
         <a href={address(["operations"])}>All batch operations</a>
         <div class="row">
-          <h1>{it ? words(it.batchOperationType) : "Batch operation"}</h1>
+          <h1>{it ? titleOf(it) : "Batch operation"}</h1>
           <Key value={operation} />
         </div>
       </header>
@@ -30,6 +31,7 @@ export function OperationPage({ operation }: { operation: string }) {
       {it && (
         <>
           <section class="sheet padded stack">
+            <Subjects of={it} />
             <Summary operation={it}>
               <span class="quiet">
                 Actor: {actorOf(it)} · Start date: <Time at={it.startDate} /> · End date:{" "}
@@ -62,11 +64,17 @@ function Items({ operation }: { operation: BatchOperation }) {
       <Tabs label="Items" tabs={tabs} name="items" />
       {state === "FAILED" ? (
         <section class="sheet padded">
-          <FailedItems operation={key} />
+          <FailedItems operation={operation} />
+          {operation.isCorrection && (
+            <p class="quiet">
+              To examine them again, open the step in an instance's replay, and choose Correct
+              instances.
+            </p>
+          )}
         </section>
       ) : (
         <ItemList
-          title={itemTitle(operation)}
+          operation={operation}
           filter={{ batchOperationKey: key, ...(state !== "all" && { state }) }}
         />
       )}
@@ -74,18 +82,26 @@ function Items({ operation }: { operation: BatchOperation }) {
   );
 }
 
-const columns = (title: string): readonly Column<BatchItem>[] => [
-  { title, cell: (it) => <ItemKey of={it} /> },
+const OUTCOME: Column<BatchItem> = {
+  title: "Outcome",
+  kind: "wide",
+  cell: (it) => <span title={outcomeOf(it)}>{outcomeOf(it)}</span>,
+};
+
+const ERROR: Column<BatchItem> = {
+  title: "Error message",
+  kind: "narrow",
+  cell: (it) => <span title={it.errorMessage ?? ""}>{it.errorMessage}</span>,
+};
+
+const columns = (operation: BatchOperation): readonly Column<BatchItem>[] => [
+  { title: itemTitle(operation), cell: (it) => <ItemKey of={it} /> },
   { title: "State", cell: (it) => <State state={it.state === "ACTIVE" ? "PENDING" : it.state} /> },
-  {
-    title: "Error message",
-    kind: "narrow",
-    cell: (it) => <span title={it.errorMessage ?? ""}>{it.errorMessage}</span>,
-  },
+  operation.isCorrection ? OUTCOME : ERROR,
   { title: "Processed", kind: "stamp", cell: (it) => <Time at={it.processedDate} /> },
 ];
 
-function ItemList({ title, filter }: { title: string; filter: object }) {
+function ItemList({ operation, filter }: { operation: BatchOperation; filter: object }) {
   const list = usePaged<BatchItem>(
     ["operation"],
     "/v2/batch-operation-items/search",
@@ -97,7 +113,7 @@ function ItemList({ title, filter }: { title: string; filter: object }) {
       list={list}
       label="Items"
       what="items"
-      columns={columns(title)}
+      columns={columns(operation)}
       keyOf={(it) => it.itemKey}
     >
       <span class="end" />

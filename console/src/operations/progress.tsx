@@ -15,6 +15,7 @@ import { Icon } from "../parts/icon.tsx";
 import { MorePages } from "../parts/more.tsx";
 import { Failed, Loading, LoadingOrFailed } from "../parts/small.tsx";
 import { Controls, isOpen, processedOf } from "./controls.tsx";
+import { outcomeOf } from "./correction.ts";
 import { openIncidents } from "./incidents.ts";
 import { ItemKey } from "./item.tsx";
 import { isRetry, OperationState } from "./result.tsx";
@@ -55,7 +56,7 @@ function BatchProgress({ operation }: { operation: string }) {
         {isOpen(it) && <span class="quiet">It continues if you close this page.</span>}
       </Summary>
       <Failed error={error} />
-      {it.operationsFailedCount > 0 && <FailedItems operation={operation} />}
+      {it.operationsFailedCount > 0 && <FailedItems operation={it} />}
       <StillOpen operation={it} />
     </div>
   );
@@ -80,7 +81,8 @@ export function Summary({ operation: it, children }: SummaryProps) {
           value={processedOf(it)}
         />
         <span>
-          {count(it.operationsCompletedCount)} {isRetry(it) ? "retried" : "completed"}
+          {count(it.operationsCompletedCount)}{" "}
+          {isRetry(it) ? "retried" : it.isCorrection ? "corrected" : "completed"}
           {it.operationsFailedCount > 0 && (
             <b class="bad"> · {count(it.operationsFailedCount)} failed</b>
           )}
@@ -97,8 +99,8 @@ export function Summary({ operation: it, children }: SummaryProps) {
   );
 }
 
-export function FailedItems({ operation }: { operation: string }) {
-  const filter = { batchOperationKey: operation, state: "FAILED" };
+export function FailedItems({ operation }: { operation: BatchOperation }) {
+  const filter = { batchOperationKey: operation.batchOperationKey, state: "FAILED" };
   const items = usePaged<BatchItem>(
     ["operation"],
     "/v2/batch-operation-items/search",
@@ -112,7 +114,8 @@ export function FailedItems({ operation }: { operation: string }) {
       </li>
       {items.data?.items.map((it) => (
         <li key={it.itemKey}>
-          <ItemKey of={it} /> <span class="bad">{it.errorMessage}</span>
+          <ItemKey of={it} />{" "}
+          <span class="bad">{operation.isCorrection ? outcomeOf(it) : it.errorMessage}</span>
         </li>
       ))}
       <li>
