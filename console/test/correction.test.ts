@@ -142,11 +142,10 @@ it("finishes a correction whose page is closed at once, and lists it under Opera
 
   const next = await loaded.as("admin", "/operations", WIDE);
   const row = next.page.locator(`tr[data-key="${batchOperationKey}"]`);
-  for (const name of ["closed", "<default>"])
-    await row.getByRole("cell", { name, exact: true }).waitFor();
+  await row.getByText("closed in tenant <default>").waitFor();
   await row.getByRole("link", { name: "Correction" }).click();
   await next.sees("12 corrected");
-  await next.sees("Tenant: <default> · Process: closed");
+  await next.sees("Applies to closed in tenant <default>");
   const outcomes = next.page.getByRole("cell", { name: "Corrected", exact: true });
   await expect.poll(() => outcomes.count(), POLL).toBe(12);
   expect(await next.barriers()).toEqual([]);

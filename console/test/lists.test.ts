@@ -229,7 +229,7 @@ it("lists the failed items of a batch operation with their reasons", async () =>
   await me.page.locator(`tr[data-key="${batchOperationKey}"] a`).click();
   await me.sees("1 failed");
   await me.sees("Completed with failures");
-  await me.sees(/^Process: lists-fail$/);
+  await me.sees(/^Applies to lists-fail$/);
   const [item] = await search("batch-operation-items", { batchOperationKey, state: "FAILED" });
   await me.sees(item?.errorMessage ?? "a failed item");
   expect(await stateOf(processInstanceKey)).toBe("ACTIVE");

@@ -1,5 +1,4 @@
 /** All batch operations on the server. */
-import { useAccess } from "../access/context.ts";
 import { address, usePlace } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
 import { parameter, sortBy } from "../api/parameters.ts";
@@ -12,7 +11,7 @@ import { Time } from "../parts/small.tsx";
 import type { Column } from "../parts/table.tsx";
 import { processedOf } from "./controls.tsx";
 import { FailedCount, OperationState } from "./result.tsx";
-import { subjectColumns, titleOf } from "./subjects.tsx";
+import { SubjectLine, titleOf } from "./subjects.tsx";
 
 /** The change stream does not report batch operations. */
 export const LIST_POLL_MS = 3_000;
@@ -34,18 +33,20 @@ const STATES = ["ACTIVE", "SUSPENDED", "COMPLETED", "CANCELED"];
 export const actorOf = ({ actorId, actorType }: BatchOperation): string =>
   actorId ? `${actorId}${actorType === "CLIENT" ? " (client)" : ""}` : "Anonymous";
 
-const TYPE: Column<BatchOperation> = {
-  title: "Type",
-  kind: "wide",
-  sort: "operationType",
-  cell: (it) => (
-    <a href={address(["operations", it.batchOperationKey])} title={it.batchOperationKey}>
-      {titleOf(it)}
-    </a>
-  ),
-};
-
 const COLUMNS: readonly Column<BatchOperation>[] = [
+  {
+    title: "Type",
+    kind: "wide",
+    sort: "operationType",
+    cell: (it) => (
+      <>
+        <a href={address(["operations", it.batchOperationKey])} title={it.batchOperationKey}>
+          {titleOf(it)}
+        </a>
+        <SubjectLine of={it} />
+      </>
+    ),
+  },
   { title: "State", sort: "state", cell: (it) => <OperationState of={it} /> },
   {
     title: "Progress",
@@ -73,7 +74,6 @@ const COLUMNS: readonly Column<BatchOperation>[] = [
 ];
 
 export function OperationList() {
-  const access = useAccess();
   const { query } = usePlace();
   const sort = parameter(query, "sort") ?? "-startDate";
   const search = {
@@ -103,7 +103,7 @@ export function OperationList() {
         list={list}
         label="Batch operations"
         what="batch operations"
-        columns={[TYPE, ...subjectColumns(access), ...COLUMNS]}
+        columns={COLUMNS}
         keyOf={(it) => it.batchOperationKey}
         sort={sort}
       />
