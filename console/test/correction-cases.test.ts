@@ -256,6 +256,13 @@ it("needs a choice to restart a user task that has listeners", async () => {
   expect((await only("notified")).plans.keep).toMatch('"Check" may be repeated');
 });
 
+it("leaves out a user task whose listener may deny a new local value", async () => {
+  const extensions =
+    '<zeebe:ioMapping><zeebe:input source="=total" target="amount"/></zeebe:ioMapping><zeebe:taskListeners><zeebe:taskListener eventType="updating" type="guard"/></zeebe:taskListeners>';
+  await faulty("guarded", [userTask("check", "Check", extensions)]);
+  expect((await only("guarded")).plans.repeat).toMatch('"Check" has a listener that may deny');
+});
+
 it("needs a choice for a value that a message may have confirmed", async () => {
   const key = await faulty("messaged", [receive()], undefined, message("2"));
   await correlate("2", { total: 150 });

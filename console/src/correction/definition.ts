@@ -31,6 +31,8 @@ export interface Node {
   actor: "worker" | "user" | undefined;
   /** It creates jobs, for itself or for its listeners. */
   hasJobs: boolean;
+  /** Task listeners may deny a change of its local variables. */
+  hasUpdateListeners: boolean;
   /** It gets the variables of a message or signal. */
   isReceiver: boolean;
   /** What happens outside the engine if it runs again. */
@@ -140,6 +142,9 @@ function nodeOf(tag: Tag): Node {
     actor: kind === "UserTask" ? "user" : hasJob ? "worker" : undefined,
     hasJobs: hasJob || extension(tag, "taskListeners") !== undefined,
     isReceiver: kind === "ReceiveTask" || (/Message|Signal/.test(event) && !/Throw|End/.test(kind)),
+    hasUpdateListeners: list(extension(tag, "taskListeners")?.$children).some((it) =>
+      /^updat/i.test(it.eventType),
+    ),
     effect: effectOf(kind, event, jobType) ?? (hasJob ? "its listeners run again" : undefined),
     canActivate:
       !["Process", "StartEvent", "BoundaryEvent"].includes(kind) &&

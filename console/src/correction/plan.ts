@@ -82,6 +82,14 @@ export function planFor(replayed: Replayed, fix: Fix, policy: Policy): Plan | st
         ?.reason;
     if (open) return `${open}. ${NEEDS_CHOICE}`;
   }
+  const guarded = trace.visits.find(
+    (it) =>
+      isActive(it) &&
+      [it.node, migrated(it.node, it, fix)].some((node) => node?.hasUpdateListeners) &&
+      writes.some(({ scopeKey }) => scopeKey === it.key),
+  );
+  // The engine would apply the other steps without waiting for that listener.
+  if (guarded) return `"${guarded.node.name}" has a listener that may deny its new values`;
   const migrations = migrationsOf(trace.visits, region, fix);
   if (typeof migrations === "string") return migrations;
   const waiting = replayed.waiting.filter((it) => !region.has(it));
