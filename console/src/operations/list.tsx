@@ -3,7 +3,7 @@ import { address, usePlace } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
 import { parameter, sortBy } from "../api/parameters.ts";
 import type { BatchOperation } from "../api/types.ts";
-import { count, words } from "../format.ts";
+import { count } from "../format.ts";
 import { Csv } from "../parts/csv.tsx";
 import { enumOptions, FilterBar, SelectFilter, TextFilter } from "../parts/filter.tsx";
 import { PagedList } from "../parts/list.tsx";
@@ -11,6 +11,7 @@ import { Time } from "../parts/small.tsx";
 import type { Column } from "../parts/table.tsx";
 import { processedOf } from "./controls.tsx";
 import { FailedCount, OperationState } from "./result.tsx";
+import { SubjectLine, titleOf } from "./subjects.tsx";
 
 /** The change stream does not report batch operations. */
 export const LIST_POLL_MS = 3_000;
@@ -38,9 +39,12 @@ const COLUMNS: readonly Column<BatchOperation>[] = [
     kind: "wide",
     sort: "operationType",
     cell: (it) => (
-      <a href={address(["operations", it.batchOperationKey])} title={it.batchOperationKey}>
-        {words(it.batchOperationType)}
-      </a>
+      <>
+        <a href={address(["operations", it.batchOperationKey])} title={it.batchOperationKey}>
+          {titleOf(it)}
+        </a>
+        <SubjectLine of={it} />
+      </>
     ),
   },
   { title: "State", sort: "state", cell: (it) => <OperationState of={it} /> },
