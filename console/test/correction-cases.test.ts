@@ -185,15 +185,17 @@ it("changes nothing if a worker has taken a job since the preview", async () => 
   const key = await faulty("taken", [task("charge", "Charge", "taken")]);
   const { apply } = await only("taken");
   await client().activate("taken");
-  expect(await apply("exclude")).toMatch('not changed, because a worker has taken "Charge"');
+  expect(await apply("exclude")).toMatch(
+    "not changed, because a worker has activated the job of 'charge'",
+  );
   expect(await variable(key, "total")).toBe("150");
 });
 
-it("reports a job that is activated between the check and the write", async () => {
+it("changes nothing if a job is activated between the check and the write", async () => {
   await faulty("activated", [task("charge", "Charge", "activated")]);
   const { apply } = await only("activated");
   beforeRequest(() => client().activate("activated"));
-  expect(await apply("exclude")).toMatch("may have used an old value");
+  expect(await apply("exclude")).toMatch("not changed, because a worker has activated");
 });
 
 it("changes nothing if a side branch has run to its end since the preview", async () => {

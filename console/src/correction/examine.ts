@@ -89,8 +89,15 @@ async function planRestart({ instance, passed }: Unit, fix: Fix): Promise<Plan |
   const all = await findAll("element-instances", { processInstanceKey, state: "ACTIVE" });
   const active = all.map((it) => it.elementInstanceKey).filter((it) => it !== processInstanceKey);
   return {
-    preconditions: [{ processInstanceKey, active, expected: new Map() }],
-    waitingJobs: [],
+    preconditions: [
+      {
+        processInstanceKey,
+        definitionKey: target.key,
+        active,
+        unactivated: [],
+        expected: new Map(),
+      },
+    ],
     migrations: [],
     writes: [],
     rerun: {

@@ -58,7 +58,7 @@ async function problemOf(item: BatchItem, planned: Planned, fix: Fix): Promise<s
   }
 }
 
-/** The engine's precondition does not cover job activations, and a task listener may deny a write. */
+/** The engine's precondition does not cover a branch that has started and ended after the preflight. */
 async function verify({ correction, plan }: Planned, fix: Fix): Promise<string | null> {
   const after = await replayUnit(correction, fix);
   if (typeof after === "string") {

@@ -35,8 +35,6 @@ export interface Effect {
 
 export interface Plan {
   preconditions: Precondition[];
-  /** The elements whose jobs get the new values. No worker may take one before that. */
-  waitingJobs: { key: string; name: string }[];
   migrations: { processInstanceKey: string; mapping: Mapped[] }[];
   /** The innermost scopes first. */
   writes: Write[];
@@ -88,14 +86,13 @@ export function planFor(replayed: Replayed, fix: Fix, policy: Policy): Plan | st
       [it.node, migrated(it.node, it, fix)].some((node) => node?.hasUpdateListeners) &&
       writes.some(({ scopeKey }) => scopeKey === it.key),
   );
-  // The engine would apply the other steps without waiting for that listener.
+  // The engine would reject the correction, because it cannot wait for that listener.
   if (guarded) return `"${guarded.node.name}" has a listener that may deny its new values`;
   const migrations = migrationsOf(trace.visits, region, fix);
   if (typeof migrations === "string") return migrations;
   const waiting = replayed.waiting.filter((it) => !region.has(it));
   return {
-    preconditions: preconditionsOf(replayed, writes),
-    waitingJobs: waiting.map(({ key, node }) => ({ key, name: node.name })),
+    preconditions: preconditionsOf(replayed, writes, new Set(waiting)),
     migrations,
     writes,
     ...(cut && { rerun: cut.rerun }),

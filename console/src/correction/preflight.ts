@@ -6,7 +6,6 @@ import type { Found } from "../api/types.ts";
 import { STEPS_MAX } from "./history.ts";
 import type { Plan } from "./plan.ts";
 import type { Precondition } from "./precondition.ts";
-import { heldJobs } from "./uses.ts";
 
 /** New steps that are read. An instance with more counts as changed. */
 const NEW_STEPS_MAX = 100;
@@ -20,10 +19,7 @@ export async function preflight(plan: Plan): Promise<string | undefined> {
     if (steps.some((step) => endsActive(step, it))) return undefined;
     hasChanged ||= hasMore || !steps.every((step) => isCompared(step, it));
   }
-  if (hasChanged) return "it has changed since the preview";
-  const [held] = await heldJobs(plan.waitingJobs.map((it) => it.key));
-  const job = held && plan.waitingJobs.find((it) => it.key === held.elementInstanceKey);
-  return job && `a worker has taken "${job.name}" with an old value since the preview`;
+  return hasChanged ? "it has changed since the preview" : undefined;
 }
 
 async function stepsSince({ processInstanceKey, steps: from }: Precondition) {

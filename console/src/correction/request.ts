@@ -24,13 +24,15 @@ export function itemOf(key: string, plan: Plan, target: string): string {
 }
 
 function instanceOf(precondition: Precondition, plan: Plan, target: string): string {
-  const { processInstanceKey, active, expected } = precondition;
+  const { processInstanceKey, definitionKey, active, unactivated, expected } = precondition;
   const scopes = new Set([processInstanceKey, ...active]);
   const direct = plan.writes.filter((it) => it.scopeId === undefined && scopes.has(it.scopeKey));
   const writes = [...Map.groupBy(direct, (it) => it.scopeKey)];
   const members = new Map([
     ["processInstanceKey", json(processInstanceKey)],
+    ["processDefinitionKey", json(definitionKey ?? null)],
     ["activeElementInstanceKeys", json(active)],
+    ["unactivatedElementInstanceKeys", json(unactivated)],
     ["expected", `[${[...expected].map(([key, values]) => scoped(key, object(values)))}]`],
     ["writes", `[${writes.map(([key, all]) => scoped(key, documentOf(all)))}]`],
   ]);

@@ -1,6 +1,5 @@
 /** The steps that have met a differing value, and whose reaction to the fixed one cannot be computed. */
-import { findAll } from "../api/paging.ts";
-import type { Job } from "../api/types.ts";
+import { findFirst } from "../api/paging.ts";
 import type { Runs } from "./runs.ts";
 import { type Assignment, chainOf, mentions } from "./scopes.ts";
 import type { Transition, Visit } from "./trace.ts";
@@ -118,11 +117,8 @@ export class Uses {
   }
 }
 
-const isHeld = async (key: string): Promise<boolean> => (await heldJobs([key])).length > 0;
-
-/** The jobs of these element instances that a worker has activated. */
-export async function heldJobs(keys: readonly string[]): Promise<Job[]> {
-  if (keys.length === 0) return [];
-  const isActivated = { deadline: { $exists: true }, endTime: { $exists: false } };
-  return findAll("jobs", { elementInstanceKey: { $in: keys }, ...isActivated });
+/** Whether a worker has activated the element's job. */
+async function isHeld(elementInstanceKey: string): Promise<boolean> {
+  const filter = { elementInstanceKey, deadline: { $exists: true }, endTime: { $exists: false } };
+  return (await findFirst("jobs", { filter }, 1)).items.length > 0;
 }

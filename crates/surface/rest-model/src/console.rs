@@ -27,6 +27,11 @@ requests! {
         pub process_instance_key: Key,
         /// Exactly these element instances have to be active inside it.
         pub active_element_instance_keys: Vec<Key>,
+        /// No worker may have activated the jobs of these element instances.
+        #[serde(default)]
+        pub unactivated_element_instance_keys: Vec<Key>,
+        /// The definition that it has to have.
+        pub process_definition_key: Option<Key>,
         /// The values that these scopes have to see. Null also matches a missing variable.
         #[serde(default)]
         pub expected: Vec<ScopeVariables>,

@@ -13,7 +13,7 @@ use super::batch_operation::process_item;
 use crate::behavior::precondition;
 use crate::context::Context;
 use crate::limits::CORRECTIONS_MAX;
-use crate::state::State;
+use crate::state::{JobState, State, UserTaskState};
 
 /// Why such an operation cannot be created, if it cannot.
 pub(super) fn refusal(value: &BatchOperationRecord) -> Option<String> {
@@ -43,6 +43,9 @@ pub(super) fn apply(
     for command in commands(&correction.instances) {
         let entry = ItemEntry::begin(context, operation, &command);
         process_item(context, &command).map_or(Ok(()), Err)?;
+        if let Payload::VariableDocument(_, document) = &command.payload {
+            check_written(&context.state, document.scope_key)?;
+        }
         entry.write(context, None);
     }
     Ok(())
@@ -51,8 +54,11 @@ pub(super) fn apply(
 fn check(state: &State, expected: &CorrectedInstance) -> Result<(), String> {
     let key = expected.process_instance_key;
     let unchanged = format!("Expected process instance '{key}' to be as it was examined, but");
-    if state.process_instance(key).is_none() {
+    let Some(instance) = state.process_instance(key) else {
         return Err(format!("{unchanged} it has ended"));
+    };
+    if ![0, instance.record.process_definition_key].contains(&expected.process_definition_key) {
+        return Err(format!("{unchanged} it has been migrated"));
     }
     let scopes: BTreeSet<Key> = expected.active_keys.iter().copied().chain([key]).collect();
     if BTreeSet::from_iter(state.elements_inside(key, scopes.len())) != scopes {
@@ -60,8 +66,16 @@ fn check(state: &State, expected: &CorrectedInstance) -> Result<(), String> {
     }
     // The gateway has authorized the caller for this process instance only.
     let named = expected.expected.iter().chain(&expected.writes).map(|it| it.scope_key);
-    if let Some(scope) = named.into_iter().find(|it| !scopes.contains(it)) {
+    let mut named = named.chain(expected.unactivated_keys.iter().copied());
+    if let Some(scope) = named.find(|it| !scopes.contains(it)) {
         return Err(format!("Expected scope '{scope}' to be active in process instance '{key}'"));
+    }
+    for element in &expected.unactivated_keys {
+        let job_key = state.element_instances.expect(element).job_key;
+        if let Some(job) = state.jobs.get(&job_key).filter(|it| it.is(JobState::Activated)) {
+            let id = &job.record.element_id;
+            return Err(format!("{unchanged} a worker has activated the job of '{id}'"));
+        }
     }
     for document in &expected.expected {
         let changed = precondition::changed(state, document.scope_key, &document.variables);
@@ -70,6 +84,18 @@ fn check(state: &State, expected: &CorrectedInstance) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+/// A write that waits for task listeners may still be denied, after the other steps have been committed.
+fn check_written(state: &State, scope_key: Key) -> Result<(), String> {
+    let task_key = state.element_instances.read(&scope_key, |it| it.user_task_key);
+    match task_key.and_then(|it| state.user_tasks.get(&it)) {
+        Some(task) if task.is(UserTaskState::Updating) => Err(format!(
+            "Expected to set the variables of user task '{}' at once, but it has an updating listener",
+            task.record.element_id
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// The commands that a client would send, in their order.

@@ -232,6 +232,10 @@ crate::records! {
         pub writes: Vec<VariableDocumentRecord> = 5,
         /// Applied last.
         pub modification: Option<Box<ProcessInstanceModificationRecord>> = 6,
+        /// Expected: no worker has activated the jobs of these element instances.
+        pub unactivated_keys: Vec<Key> = 7,
+        /// Expected: its process definition. 0 for any.
+        pub process_definition_key: Key = 8,
     }
 
     /// A process instance that an evaluation of conditions started.

@@ -86,11 +86,11 @@ fn a_called_process_throws_to_its_caller_or_blocks_it() {
 #[test]
 fn coverage_adds_up_the_tests_of_one_model() {
     let server = Server::start(&["--in-memory", "--virtual-time"]);
-    let race = flow("start", "race") + r#"<eventBasedGateway id="race"/>"#;
+    let race = flow("start", "first") + r#"<eventBasedGateway id="first"/>"#;
     let run = |first: &str, second: &str| {
         server.deploy(
             "race",
-            &(race.clone() + &timer("race", "a", first) + &timer("race", "b", second)),
+            &(race.clone() + &timer("first", "a", first) + &timer("first", "b", second)),
         );
         let _stub = Mock::start(&server, &["process", "stub"]);
         server.json(&["test", "await", &server.create(&["race"]), "--completed"]);
@@ -99,7 +99,7 @@ fn coverage_adds_up_the_tests_of_one_model() {
     };
     run("PT0S", "P1D");
     let partial =
-        "race: 3 of 4 elements, 2 of 3 flows\n  missed elements: b\n  missed flows: race-b\n";
+        "race: 3 of 4 elements, 2 of 3 flows\n  missed elements: b\n  missed flows: first-b\n";
     assert_eq!(server.text(&["test", "coverage", "records", "--keep"]).0, partial);
     run("P1D", "PT0S");
     assert_eq!(

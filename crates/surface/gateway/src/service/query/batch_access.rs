@@ -8,7 +8,7 @@ use skep_protocol::{BatchOperationType, CorrectedInstance, Correction, Key, perm
 use skep_view::entity::{INCIDENTS, PROCESS_DEFINITIONS, PROCESS_INSTANCES};
 
 use super::{ViewSearch, parse_row};
-use crate::error::{ErrorKind, Result};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::OPERATION_ITEMS_MAX;
 use crate::service::Scope;
 use crate::service::access::reads::forbidden;
@@ -87,7 +87,13 @@ impl Scope {
             return Err(forbidden(creation));
         }
         let items = corrections.iter().map(|it| it.process_instance_key);
-        self.require_on_instances(READ, keys(|_| true).chain(items).collect()).await?;
+        let all: BTreeSet<Key> = keys(|_| true).chain(items).collect();
+        if !self.covers_instances(Ids::All, all.clone()).await? {
+            return Err(GatewayError::not_found(
+                "Expected to correct process instances, but one of them was not found",
+            ));
+        }
+        self.require_on_instances(READ, all).await?;
         let updated = keys(|it| it.migration.is_some() || !it.writes.is_empty());
         self.require_on_instances(UPDATE, updated.collect()).await?;
         let modify = permission!(ProcessDefinition: ModifyProcessInstance);
@@ -99,21 +105,22 @@ impl Scope {
         Ok(())
     }
 
-    /// Checks a permission on each of these process instances. They have to be in the caller's tenants.
-    async fn require_on_instances(
-        &self,
-        permission: Permission,
-        keys: BTreeSet<Key>,
-    ) -> Result<()> {
-        let scope = self.with_permission(READ, self.ids(permission));
+    /// Checks a permission on each of these process instances.
+    async fn require_on_instances(&self, permission: Permission, keys: BTreeSet<Key>) -> Result<()> {
+        let is_permitted = self.covers_instances(self.ids(permission), keys).await?;
+        if is_permitted { Ok(()) } else { Err(forbidden(permission)) }
+    }
+
+    /// Whether each of these process instances is in the caller's tenants, and of one of these processes.
+    async fn covers_instances(&self, processes: Ids, keys: BTreeSet<Key>) -> Result<bool> {
+        let is_none = processes == Ids::None;
+        let scope = self.with_permission(READ, processes);
         if keys.is_empty() || scope.restriction(PROCESS_INSTANCES.access).is_none() {
-            return Ok(());
+            return Ok(true);
         }
         let count = keys.len();
         let search = ViewSearch::of_keys(&PROCESS_INSTANCES, "processInstanceKey", keys)?;
-        let is_permitted = self.ids(permission) != Ids::None
-            && scope.keys_in_view(&search, count).await?.len() == count;
-        if is_permitted { Ok(()) } else { Err(forbidden(permission)) }
+        Ok(!is_none && scope.keys_in_view(&search, count).await?.len() == count)
     }
 
     /// Checks the right to migrate to a process definition, and returns its tenant; `None` if the caller is unrestricted.

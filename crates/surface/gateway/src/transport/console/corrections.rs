@@ -4,6 +4,7 @@ use skep_protocol::{
     BatchOperationRecord, BatchOperationType, CorrectedInstance, Correction, UpdateSemantics,
     VariableDocumentRecord,
 };
+use skep_rest_model::Key;
 use skep_rest_model::batch_operations::CreatedBatchOperation;
 use skep_rest_model::console::{self as model, Corrections, ScopeVariables};
 
@@ -46,10 +47,12 @@ fn correction(request: model::Correction) -> Result<Correction> {
 }
 
 fn instance(request: model::CorrectedInstance) -> Result<CorrectedInstance> {
-    let active = request.active_element_instance_keys.into_iter();
+    let keys = |keys: Vec<Key>| keys.into_iter().map(|it| validate::key(it.0)).collect();
     Ok(CorrectedInstance {
         process_instance_key: validate::key(request.process_instance_key.0),
-        active_keys: active.map(|it| validate::key(it.0)).collect(),
+        active_keys: keys(request.active_element_instance_keys),
+        unactivated_keys: keys(request.unactivated_element_instance_keys),
+        process_definition_key: request.process_definition_key.map_or(0, |it| validate::key(it.0)),
         expected: request.expected.iter().map(variables).collect::<Result<_>>()?,
         migration: request.migration.map(migration).transpose()?.map(Box::new),
         writes: request.writes.iter().map(variables).collect::<Result<_>>()?,

@@ -109,6 +109,7 @@ pub(crate) const TUNNELED: &[&str] = &[
     "topology",
     "user-tasks",
     "users",
+    "variables",
 ];
 
 /// The router of the REST API.

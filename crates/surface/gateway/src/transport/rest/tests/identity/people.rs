@@ -42,7 +42,14 @@ async fn a_name_is_visible_only_within_the_tenants_of_its_last_login() {
             assert_eq!(api.by(&root, &endpoint, Value::Null).await.0, 204);
         }
     }
-    assert_eq!(api.by(&root, "PUT /roles/task-worker/users/ann", Value::Null).await.0, 204);
+    let grant = json!({
+        "ownerId": "ann",
+        "ownerType": "USER",
+        "resourceId": "*",
+        "resourceType": "PROCESS_DEFINITION",
+        "permissionTypes": ["UPDATE_USER_TASK"],
+    });
+    api.ok("POST /authorizations", grant).await;
     api.log_in(&node, "sub|1", json!({"name": "Tom Clerk", "preferred_username": "tc"})).await;
     api.log_in(&node, "sub|2", json!({"name": "Tom South"})).await;
     // A token without these claims keeps them.
