@@ -74,6 +74,12 @@
       <version>7.1.1</version>
       <scope>provided</scope>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot</artifactId>
+      <version>4.2.1</version>
+      <scope>provided</scope>
+    </dependency>
 
     <!-- The exporter host. Its users copy these with `dependency:copy-dependencies`. -->
     <dependency>

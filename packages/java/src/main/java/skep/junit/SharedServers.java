@@ -1,28 +1,40 @@
 package skep.junit;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
-/** One server per configuration. They last as long as the JVM, like Spring's cached contexts. */
+/** The servers of {@link SkepTest}. They last as long as the JVM. */
 final class SharedServers {
-  private static final Map<SkepTest, Skep> SERVERS = new HashMap<>();
+  private static final Map<ServerConfig, Skep> SHARED = new HashMap<>();
+  private static final Map<ServerConfig, Deque<Skep>> IDLE = new HashMap<>();
 
   private SharedServers() {}
 
-  static synchronized Skep get(SkepTest settings) {
-    return SERVERS.computeIfAbsent(settings, SharedServers::start);
+  /** The server of all classes that have this configuration and no Spring context. */
+  static synchronized Skep get(ServerConfig config) {
+    return SHARED.computeIfAbsent(config, ServerConfig::start);
   }
 
-  private static Skep start(SkepTest settings) {
-    var env = new HashMap<String, String>();
-    for (var variable : settings.env()) {
-      var parts = variable.split("=", 2);
-      if (parts.length != 2) {
-        throw new IllegalArgumentException("@SkepTest(env) takes NAME=value, not " + variable);
-      }
-      env.put(parts[0], parts[1]);
+  /**
+   * An empty server for one Spring context. It is the one that was released last, so a context that
+   * {@code DirtiesContext} replaces keeps its addresses: Process Test reads them once per class.
+   */
+  static synchronized Skep acquire(ServerConfig config) {
+    var skep = idle(config).pollLast();
+    if (skep == null) {
+      return config.start();
     }
-    return Skep.start(List.of(settings.flags()), env);
+    skep.reset();
+    return skep;
+  }
+
+  static synchronized void release(ServerConfig config, Skep skep) {
+    idle(config).addLast(skep);
+  }
+
+  private static Deque<Skep> idle(ServerConfig config) {
+    return IDLE.computeIfAbsent(config, _ -> new ArrayDeque<>());
   }
 }

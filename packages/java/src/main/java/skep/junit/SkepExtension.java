@@ -1,40 +1,69 @@
 package skep.junit;
 
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ExtensionContext.Store.CloseableResource;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.platform.commons.support.AnnotationSupport;
-import org.junit.platform.commons.support.ReflectionSupport;
+import org.opentest4j.TestAbortedException;
 
 /**
  * Implements {@link SkepTest}. JUnit evaluates conditions before all callbacks and closes its stores
  * after them, so this wraps Camunda Process Test in either order of the annotations.
  */
-final class SkepExtension implements ExecutionCondition, BeforeEachCallback, ParameterResolver {
-  private static final String PROCESS_TEST = "io.camunda.process.test.api.CamundaProcessTest";
+final class SkepExtension
+    implements ExecutionCondition, BeforeEachCallback, InvocationInterceptor, ParameterResolver {
+  private static final Namespace NAMESPACE = Namespace.create(SkepExtension.class);
 
   @Override
   public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
     if (context.getTestMethod().isEmpty()) {
-      var skep = server(context);
-      // Fails with the log if the server has died; Camunda Process Test would wait a minute for it.
-      skep.now();
       onClose(context, ClientEnvironment.hide());
-      ReflectionSupport.tryToLoadClass(PROCESS_TEST)
-          .ifSuccess(found -> PlainProcessTest.connect(context, skep));
+      var enclosing = context.getParent().map(SkepExtension::testClass).orElse(null);
+      var testClass = new TestClass(context, enclosing);
+      context.getStore(NAMESPACE).put(TestClass.class, testClass);
+      testClass.connect();
     }
     return ConditionEvaluationResult.enabled("Skep is running");
   }
 
   @Override
+  public void interceptBeforeAllMethod(
+      Invocation<Void> invocation,
+      ReflectiveInvocationContext<Method> method,
+      ExtensionContext context)
+      throws Throwable {
+    // A static method without parameters cannot reach the context, and may prepare for its start.
+    if (method.getTarget().isPresent() || !method.getArguments().isEmpty()) {
+      testClass(context).spring().ifPresent(SpringServer::redeploy);
+    }
+    invocation.proceed();
+  }
+
+  @Override
   public void beforeEach(ExtensionContext context) {
-    // Camunda Process Test resets the server too, but only logs a failure.
-    onClose(context, server(context)::reset);
+    var testClass = testClass(context);
+    for (var skep : testClass.prepareTest()) {
+      onClose(
+          context,
+          () -> {
+            // Process Test prints its own report. It also resets, but only logs a failure.
+            if (testClass.processTests.isEmpty() && hasFailed(context)) {
+              printReport(context, skep);
+            }
+            skep.reset();
+          });
+    }
   }
 
   @Override
@@ -44,17 +73,31 @@ final class SkepExtension implements ExecutionCondition, BeforeEachCallback, Par
 
   @Override
   public Skep resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    return server(context);
+    return testClass(context).server();
   }
 
-  private static Skep server(ExtensionContext context) {
-    return AnnotationSupport.findAnnotation(context.getTestClass(), SkepTest.class)
-        .map(SharedServers::get)
-        .orElseGet(() -> server(context.getParent().orElseThrow()));
+  private static TestClass testClass(ExtensionContext context) {
+    return context.getStore(NAMESPACE).get(TestClass.class, TestClass.class);
+  }
+
+  private static boolean hasFailed(ExtensionContext context) {
+    return context
+        .getExecutionException()
+        .filter(it -> !(it instanceof TestAbortedException))
+        .isPresent();
+  }
+
+  private static void printReport(ExtensionContext context, Skep skep) {
+    var test = context.getRequiredTestClass().getName() + " " + context.getDisplayName();
+    try {
+      System.out.println("Skep after the failure of " + test + ":\n" + skep.report());
+    } catch (RuntimeException error) {
+      Log.warn("No report for " + test + ": " + error.getMessage());
+    }
   }
 
   private static void onClose(ExtensionContext context, Runnable action) {
-    context.getStore(Namespace.create(SkepExtension.class)).put(action, new Cleanup(action));
+    context.getStore(NAMESPACE).put(action, new Cleanup(action));
   }
 
   /** JUnit 5.13 replaced the first interface with the second, and Spring Boot 3.5 has 5.12. */
@@ -63,6 +106,78 @@ final class SkepExtension implements ExecutionCondition, BeforeEachCallback, Par
     @Override
     public void close() {
       action.run();
+    }
+  }
+
+  /** The server and the other extensions of a test class. */
+  private static final class TestClass {
+    private final ExtensionContext context;
+    private final TestClass enclosing;
+    private final boolean hasSpring;
+    private final List<ProcessTest> processTests = new ArrayList<>();
+    private ServerConfig config;
+
+    TestClass(ExtensionContext context, TestClass enclosing) {
+      this.context = context;
+      this.enclosing = enclosing;
+      hasSpring = !Reflection.extensions(context, SpringServer.EXTENSION).isEmpty();
+    }
+
+    void connect() {
+      config = ServerConfig.of(annotation());
+      for (var extension : Reflection.extensions(context, ProcessTest.EXTENSION)) {
+        var processTest = ProcessTest.ofExtension(extension);
+        config = processTest.properties().applyTo(config);
+        processTests.add(processTest);
+      }
+      if (hasSpring) {
+        if (!config.equals(ServerConfig.of(annotation()))) {
+          throw new IllegalArgumentException(
+              "The Spring context configures the server of @SkepTest, so the settings of"
+                  + " CamundaProcessTestExtension cannot apply. Use @CamundaSpringProcessTest and"
+                  + " the properties camunda.process-test.*.");
+        }
+        for (var listener : SpringServer.processTestListeners(context)) {
+          processTests.add(ProcessTest.ofListener(listener));
+        }
+      } else {
+        // Fails with the log if the server has died.
+        server().now();
+      }
+      for (var processTest : processTests) {
+        processTest.connect(this::server);
+      }
+    }
+
+    /** Returns the servers that the test can reach. */
+    List<Skep> prepareTest() {
+      var servers = new ArrayList<>(List.of(server()));
+      // Spring 6 injects an enclosing instance from its own context, which may be another one.
+      for (var it = this; it != null; it = it.enclosing) {
+        var spring = it.spring();
+        if (spring.isPresent()) {
+          spring.get().redeploy();
+          servers.add(spring.get().skep());
+        }
+      }
+      for (var processTest : processTests) {
+        server().credentials().ifPresent(processTest::authenticate);
+      }
+      return servers.stream().distinct().toList();
+    }
+
+    Skep server() {
+      var spring = spring();
+      return spring.isPresent() ? spring.get().skep() : SharedServers.get(config);
+    }
+
+    Optional<SpringServer> spring() {
+      return hasSpring ? SpringServer.of(context) : Optional.empty();
+    }
+
+    private SkepTest annotation() {
+      return AnnotationSupport.findAnnotation(context.getTestClass(), SkepTest.class)
+          .orElseGet(() -> enclosing.annotation());
     }
   }
 }

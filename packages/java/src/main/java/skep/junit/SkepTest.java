@@ -12,7 +12,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * Runs a test class against a server that is reset after each test, and resolves {@link Skep}
  * parameters. {@code CamundaProcessTest} and {@code CamundaSpringProcessTest} use that server.
  *
- * <p>Classes with equal settings share one server per JVM, and all run sequentially within it.
+ * <p>Each Spring context has a server of its own. Other classes with equal settings share one per
+ * JVM. All run sequentially within a JVM.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -62,6 +62,11 @@ final class Supervisor {
     return entry;
   }
 
+  /** The log so far. Until the server ends, it stops at the entry with the addresses. */
+  List<String> log() {
+    return log.toString().lines().toList();
+  }
+
   boolean hasEnded() {
     return ended.isDone();
   }
