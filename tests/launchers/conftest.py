@@ -41,7 +41,7 @@ def node(tmp_path_factory):
 
 @pytest.fixture(scope="session")
 def java(tmp_path_factory):
-    project = Project(tmp_path_factory.mktemp("java"), "java")
+    project = Project(tmp_path_factory.mktemp("java"), "java", "junit")
     project.run(*MAVEN, "install:install-file", f"-Dfile={package('.jar')}")
     temporary = f"-Djava.io.tmpdir={project.temporary}"
     project.skep = ["java", temporary, "-jar", package(".jar")]
@@ -52,7 +52,7 @@ def java(tmp_path_factory):
 
 @pytest.fixture(scope="session")
 def spring(tmp_path_factory, java):
-    project = Project(tmp_path_factory.mktemp("spring"), "spring")
+    project = Project(tmp_path_factory.mktemp("spring"), "spring", "junit")
     project.test = java.test
     return project
 

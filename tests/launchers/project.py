@@ -22,16 +22,17 @@ def package(ending):
 
 
 class Project:
-    """A copy of `examples/testing/NAME` with the files of `tests/launchers/NAME`."""
+    """A copy of `examples/testing/NAME` with the files of `tests/launchers/NAME` and `SHARED`."""
 
-    def __init__(self, scratch, name):
+    def __init__(self, scratch, name, *shared):
         self.folder, self.temporary = scratch / "my project" / name, scratch / "my tmp"
         self.temporary.mkdir()
         built = shutil.ignore_patterns("target", "node_modules", ".venv")
         shutil.copytree(ROOT / "examples/testing", self.folder.parent, ignore=built)
         shutil.copytree(ROOT / "models/order", self.folder / "models/order")
-        if (tests := Path(__file__).with_name(name)).exists():
-            shutil.copytree(tests, self.folder, dirs_exist_ok=True)
+        for tests in map(Path(__file__).with_name, (name, *shared)):
+            if tests.exists():
+                shutil.copytree(tests, self.folder, dirs_exist_ok=True)
         folders = [it for it in os.get_exec_path() if not shutil.which("cargo", path=it)]
         self.env = os.environ | {"PATH": os.pathsep.join(folders), "TMPDIR": str(self.temporary)}
 

@@ -36,7 +36,7 @@ record Binary(Path path, Process cleaner) implements Closeable {
     var builder = new ProcessBuilder("/bin/sh", "-c", CLEANER, folder.toString());
     // In a session of its own, it survives a SIGKILL of the process group. macOS has no setsid.
     if (Files.isExecutable(SETSID)) {
-      builder.command().addFirst(SETSID.toString());
+      builder.command().add(0, SETSID.toString());
     }
     return builder.start();
   }

@@ -46,7 +46,7 @@ final class Main {
   private static boolean wasGroupSignaled(Process canary) {
     try {
       canary.getOutputStream().close();
-    } catch (IOException _) {
+    } catch (IOException error) {
       return false;
     }
     return canary.onExit().join().exitValue() != 0;

@@ -24,15 +24,16 @@ record ProcessTest(Object host, String builderField) {
 
   private static final String PROVIDERS =
       "/META-INF/services/io.camunda.process.test.api.runtime.CamundaProcessTestContainerProvider";
-  private static final List<String> WITHOUT_EFFECT =
+  private static final List<String> CONTAINER_FIELDS =
       List.of(
           "camundaDockerImageName",
           "camundaDockerImageVersion",
           "camundaExposedPorts",
           "connectorsDockerImageName",
           "connectorsDockerImageVersion",
-          "remoteCamundaMonitoringApiAddress",
-          "remoteConnectorsRestApiAddress");
+          "connectorsExposedPorts");
+  private static final List<String> CONNECTION_FIELDS =
+      List.of("remoteCamundaMonitoringApiAddress", "remoteConnectorsRestApiAddress");
 
   static ProcessTest ofExtension(Object extension) {
     return new ProcessTest(extension, "runtimeBuilder");
@@ -42,17 +43,29 @@ record ProcessTest(Object host, String builderField) {
     return new ProcessTest(listener, "containerRuntimeBuilder");
   }
 
+  static ProcessTestProperties fileProperties() {
+    PropertyNames.checkFile();
+    return properties(new CamundaProcessTestRuntimeBuilder());
+  }
+
   /** The extension's configuration, from the properties file and its {@code with...} methods. */
   ProcessTestProperties properties() {
-    ProcessTestProperties.readFile();
-    var builder = builder();
+    PropertyNames.checkFile();
+    warnIfChanged(CONTAINER_FIELDS, PropertyNames.NO_CONTAINER);
+    warnIfChanged(CONNECTION_FIELDS, PropertyNames.OWN_SERVER);
+    return properties(builder());
+  }
+
+  private void warnIfChanged(List<String> fields, String warning) {
     var fromFile = new CamundaProcessTestRuntimeBuilder();
-    for (var name : WITHOUT_EFFECT) {
-      if (!Objects.equals(Reflection.get(builder, name), Reflection.get(fromFile, name))) {
-        ProcessTestProperties.checkName(
-            name.replaceFirst("^remote", "remote."), "The extension's " + name);
+    for (var name : fields) {
+      if (!Objects.equals(Reflection.get(builder(), name), Reflection.get(fromFile, name))) {
+        Log.warnOnce("The extension's " + name + warning);
       }
     }
+  }
+
+  private static ProcessTestProperties properties(CamundaProcessTestRuntimeBuilder builder) {
     return new ProcessTestProperties(
         field(builder, "connectorsEnabled"),
         builder.isMultiTenancyEnabled(),
@@ -100,7 +113,7 @@ record ProcessTest(Object host, String builderField) {
         refuseContainerProviders();
       }
       Supplier<CamundaClientBuilder> clients = CamundaClient::newClientBuilder;
-      Consumer<CamundaClientBuilder> overrides = _ -> {};
+      Consumer<CamundaClientBuilder> overrides = client -> {};
       // Since 8.9, the client is configurable in every mode.
       if (Reflection.has(this, "camundaClientOverrides")) {
         clients = field(this, "camundaClientBuilderFactory");

@@ -1,12 +1,9 @@
 package skep.junit;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -19,20 +16,8 @@ record ProcessTestProperties(
     Map<String, String> camundaEnvVars,
     Map<String, String> connectorsEnvVars,
     Map<String, String> connectorsSecrets) {
-  static final String FILE = "camunda-container-runtime.properties";
-
-  // These three match a property's name in lower case, without dashes and underscores.
-  private static final Pattern EFFECTIVE =
-      Pattern.compile(
-          "connectorsenabled|multitenancyenabled|runtimemode"
-              + "|(camundaenvvars|connectorsenvvars|connectorssecrets"
-              + "|assertion|client|coverage|judge)\\..*");
-  private static final Pattern DOCKER =
-      Pattern.compile(
-          "(camunda|connectors|elasticsearch)"
-              + "(\\.?version|dockerimage(name|version)|loggername|exposedports\\b.*)");
-  private static final Pattern REMOTE_CONNECTION =
-      Pattern.compile("remote\\.(?!client\\.).*|remote\\.client\\.(mode|.*address|(auth|cloud)\\..*)");
+  static final ProcessTestProperties NONE =
+      new ProcessTestProperties(false, false, Map.of(), Map.of(), Map.of());
 
   /** Variables that Skep may read. Others, such as PATH, would reach the supervisor's shell. */
   private static final Pattern SERVER_VARIABLE =
@@ -49,34 +34,6 @@ record ProcessTestProperties(
       Pattern.compile("(CAMUNDA|CONNECTORS?|ZEEBE|OPERATE|SPRING|SERVER)_.*|(HTTPS?|NO)_PROXY|TZ");
   private static final Pattern DOCKER_HOST =
       Pattern.compile("\\bhost\\.(testcontainers|docker)\\.internal\\b");
-
-  /** Warns if a property has no effect. {@code name} is the part after the prefix. */
-  static void checkName(String name, String fullName) {
-    var key = name.toLowerCase(Locale.ROOT).replaceAll("[-_]", "");
-    if (DOCKER.matcher(key).matches()) {
-      var withoutIndex = fullName.replaceAll("(\\.\\d+|\\[\\d+])$", "");
-      Log.warnOnce(withoutIndex + " has no effect: @SkepTest starts no container.");
-    } else if (REMOTE_CONNECTION.matcher(key).matches()) {
-      Log.warnOnce(fullName + " has no effect: @SkepTest connects to its own server.");
-    } else if (!EFFECTIVE.matcher(key).matches() && !key.startsWith("remote.client.")) {
-      Log.warnOnce(
-          fullName + " has no effect on Skep: it is no property of Process Test 8.8 or 8.9.");
-    }
-  }
-
-  /** Reads Process Test's file from the class path, and checks its names. */
-  static Properties readFile() {
-    var properties = new Properties();
-    try (var file = ProcessTestProperties.class.getResourceAsStream("/" + FILE)) {
-      if (file != null) {
-        properties.load(file);
-      }
-    } catch (IOException error) {
-      throw new UncheckedIOException("Cannot read " + FILE, error);
-    }
-    properties.stringPropertyNames().forEach(name -> checkName(name, name + " in " + FILE));
-    return properties;
-  }
 
   /** The settings of the annotation take precedence. */
   ServerConfig applyTo(ServerConfig annotation) {
@@ -96,6 +53,9 @@ record ProcessTestProperties(
     }
     if (connectorsEnabled || annotation.has("--connectors", "SKEP_CONNECTORS")) {
       addSecrets(env);
+    } else if (!connectorsSecrets.isEmpty() || !connectorsEnvVars.isEmpty()) {
+      Log.warnOnce(
+          "connectors-secrets and connectors-env-vars are unused without connectors-enabled.");
     }
     return new ServerConfig(annotation.flags(), env, camundaVariables);
   }
@@ -171,6 +131,11 @@ record ProcessTestProperties(
             secrets.put(name, value);
           }
         });
+    if (multiTenancyEnabled && !secrets.isEmpty()) {
+      Log.warnOnce(
+          "Only the default tenant has the connectors-secrets. For another tenant, add"
+              + " SECRET_<tenant>__<name>=value to @SkepTest(env).");
+    }
     secrets.forEach(
         (name, value) -> {
           if (!name.matches("\\w+") || name.contains("__")) {

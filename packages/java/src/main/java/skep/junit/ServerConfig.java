@@ -35,7 +35,7 @@ record ServerConfig(List<String> flags, Map<String, String> env, Set<String> cam
     return new ServerConfig(List.of(settings.flags()), env, Set.of());
   }
 
-  /** Whether a flag or Skep's own variable gives a setting such as {@code auth}. */
+  /** Whether a flag or Skep's own variable gives a setting. */
   boolean has(String flag, String variable) {
     return env.containsKey(variable)
         || flags.stream().anyMatch(it -> it.equals(flag) || it.startsWith(flag + "="));

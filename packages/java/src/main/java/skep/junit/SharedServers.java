@@ -35,6 +35,6 @@ final class SharedServers {
   }
 
   private static Deque<Skep> idle(ServerConfig config) {
-    return IDLE.computeIfAbsent(config, _ -> new ArrayDeque<>());
+    return IDLE.computeIfAbsent(config, key -> new ArrayDeque<>());
   }
 }

@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
@@ -11,18 +12,23 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ExtensionContext.Store.CloseableResource;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.platform.commons.support.AnnotationSupport;
-import org.opentest4j.TestAbortedException;
 
 /**
  * Implements {@link SkepTest}. JUnit evaluates conditions before all callbacks and closes its stores
  * after them, so this wraps Camunda Process Test in either order of the annotations.
  */
 final class SkepExtension
-    implements ExecutionCondition, BeforeEachCallback, InvocationInterceptor, ParameterResolver {
+    implements ExecutionCondition,
+        BeforeEachCallback,
+        AfterTestExecutionCallback,
+        LifecycleMethodExecutionExceptionHandler,
+        InvocationInterceptor,
+        ParameterResolver {
   private static final Namespace NAMESPACE = Namespace.create(SkepExtension.class);
 
   @Override
@@ -52,18 +58,30 @@ final class SkepExtension
 
   @Override
   public void beforeEach(ExtensionContext context) {
-    var testClass = testClass(context);
-    for (var skep : testClass.prepareTest()) {
-      onClose(
-          context,
-          () -> {
-            // Process Test prints its own report. It also resets, but only logs a failure.
-            if (testClass.processTests.isEmpty() && hasFailed(context)) {
-              printReport(context, skep);
-            }
-            skep.reset();
-          });
-    }
+    var servers = testClass(context).prepareTest();
+    var test = context.getRequiredTestClass().getName() + " " + context.getDisplayName();
+    context.getStore(NAMESPACE).put(FailureReport.class, new FailureReport(test, servers));
+    // Process Test resets the server too, but only logs a failure.
+    onClose(context, () -> servers.forEach(Skep::reset));
+  }
+
+  @Override
+  public void afterTestExecution(ExtensionContext context) {
+    context.getExecutionException().ifPresent(failure -> report(context, failure));
+  }
+
+  @Override
+  public void handleBeforeEachMethodExecutionException(ExtensionContext context, Throwable failure)
+      throws Throwable {
+    report(context, failure);
+    throw failure;
+  }
+
+  @Override
+  public void handleAfterEachMethodExecutionException(ExtensionContext context, Throwable failure)
+      throws Throwable {
+    report(context, failure);
+    throw failure;
   }
 
   @Override
@@ -80,20 +98,8 @@ final class SkepExtension
     return context.getStore(NAMESPACE).get(TestClass.class, TestClass.class);
   }
 
-  private static boolean hasFailed(ExtensionContext context) {
-    return context
-        .getExecutionException()
-        .filter(it -> !(it instanceof TestAbortedException))
-        .isPresent();
-  }
-
-  private static void printReport(ExtensionContext context, Skep skep) {
-    var test = context.getRequiredTestClass().getName() + " " + context.getDisplayName();
-    try {
-      System.out.println("Skep after the failure of " + test + ":\n" + skep.report());
-    } catch (RuntimeException error) {
-      Log.warn("No report for " + test + ": " + error.getMessage());
-    }
+  private static void report(ExtensionContext context, Throwable failure) {
+    context.getStore(NAMESPACE).get(FailureReport.class, FailureReport.class).print(failure);
   }
 
   private static void onClose(ExtensionContext context, Runnable action) {

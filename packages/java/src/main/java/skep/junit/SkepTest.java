@@ -11,6 +11,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /**
  * Runs a test class against a server that is reset after each test, and resolves {@link Skep}
  * parameters. {@code CamundaProcessTest} and {@code CamundaSpringProcessTest} use that server.
+ * A failed test prints the server's report.
  *
  * <p>Each Spring context has a server of its own. Other classes with equal settings share one per
  * JVM. All run sequentially within a JVM.

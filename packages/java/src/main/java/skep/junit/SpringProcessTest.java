@@ -23,7 +23,7 @@ final class SpringProcessTest implements ContextCustomizerFactory {
     public void customizeContext(
         ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
       // By then, @DynamicPropertySource and @PropertySource have added their properties.
-      context.addBeanFactoryPostProcessor(_ -> SpringServer.attach(context, annotation));
+      context.addBeanFactoryPostProcessor(beans -> SpringServer.attach(context, annotation));
     }
   }
 }

@@ -3,49 +3,56 @@ package skep.junit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
 /** Reads Process Test's properties with Spring Boot's relaxed binding, before any bean exists. */
-record SpringProperties(Binder binder, Properties file) {
+record SpringProperties(Binder binder) {
   /** The second overrides the first. */
   private static final List<String> PREFIXES =
       List.of("io.camunda.process.test", "camunda.process-test");
 
-  static ProcessTestProperties read(Environment environment, Properties file) {
-    return new SpringProperties(Binder.get(environment), file).read();
-  }
-
-  private ProcessTestProperties read() {
-    for (var prefix : PREFIXES) {
-      bindMap(prefix).keySet().forEach(it -> ProcessTestProperties.checkName(it, prefix + "." + it));
-    }
+  /** Under Spring, Process Test takes the entries of its maps from the file, but not its flags. */
+  static ProcessTestProperties read(Environment environment, ProcessTestProperties file) {
+    var spring = new SpringProperties(Binder.get(environment));
+    spring.checkNames();
     return new ProcessTestProperties(
-        flag("connectors-enabled"),
-        flag("multi-tenancy-enabled"),
-        map("camunda-env-vars", "camundaEnvVars."),
-        map("connectors-env-vars", "connectorsEnvVars."),
-        map("connectors-secrets", "connectorsSecrets."));
+        spring.flag("connectors-enabled", file.connectorsEnabled()),
+        spring.flag("multi-tenancy-enabled", file.multiTenancyEnabled()),
+        spring.map("camunda-env-vars", file.camundaEnvVars()),
+        spring.map("connectors-env-vars", file.connectorsEnvVars()),
+        spring.map("connectors-secrets", file.connectorsSecrets()));
   }
 
-  private boolean flag(String name) {
-    var value = false;
+  private void checkNames() {
+    var isRemote = "remote".equalsIgnoreCase(value("runtime-mode", String.class));
     for (var prefix : PREFIXES) {
-      value = binder.bind(prefix + "." + name, Boolean.class).orElse(value);
+      bindMap(prefix).keySet().forEach(name -> PropertyNames.checkSpring(prefix, name, isRemote));
+    }
+  }
+
+  private boolean flag(String name, boolean isSetInFile) {
+    var value = value(name, Boolean.class);
+    if (value == null && isSetInFile) {
+      Log.warnOnce(
+          "Under Spring, %s cannot turn on %s. Set camunda.process-test.%2$s."
+              .formatted(PropertyNames.FILE, name));
+    }
+    return Boolean.TRUE.equals(value);
+  }
+
+  /** Returns null if the property is not set. */
+  private <T> T value(String name, Class<T> type) {
+    T value = null;
+    for (var prefix : PREFIXES) {
+      value = binder.bind(prefix + "." + name, type).orElse(value);
     }
     return value;
   }
 
-  /** Under Spring, Process Test takes only the entries of its maps from the file. */
-  private Map<String, String> map(String name, String prefixInFile) {
-    var entries = new HashMap<String, String>();
-    for (var key : file.stringPropertyNames()) {
-      if (key.startsWith(prefixInFile)) {
-        entries.put(key.substring(prefixInFile.length()), file.getProperty(key).trim());
-      }
-    }
+  private Map<String, String> map(String name, Map<String, String> fromFile) {
+    var entries = new HashMap<>(fromFile);
     PREFIXES.forEach(prefix -> entries.putAll(bindMap(prefix + "." + name)));
     return entries;
   }

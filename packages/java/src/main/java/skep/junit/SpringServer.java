@@ -7,7 +7,6 @@ import static org.junit.platform.commons.support.ReflectionSupport.tryToLoadClas
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.Properties;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ApplicationContext;
@@ -111,7 +110,7 @@ final class SpringServer {
       return annotation;
     }
     var hasProcessTest = context.getBeanFactory().containsBeanDefinition("enableTestContext");
-    var file = hasProcessTest ? ProcessTestProperties.readFile() : new Properties();
+    var file = hasProcessTest ? ProcessTest.fileProperties() : ProcessTestProperties.NONE;
     return SpringProperties.read(context.getEnvironment(), file).applyTo(annotation);
   }
 

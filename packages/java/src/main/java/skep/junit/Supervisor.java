@@ -26,7 +26,9 @@ final class Supervisor {
     builder.environment().keySet().retainAll(List.of("PATH", "TMPDIR"));
     builder.environment().putAll(env);
     process = builder.redirectErrorStream(true).start();
-    Thread.ofPlatform().name("skep-log").daemon().start(this::readLog);
+    var reader = new Thread(this::readLog, "skep-log");
+    reader.setDaemon(true);
+    reader.start();
   }
 
   private static String script() throws IOException {

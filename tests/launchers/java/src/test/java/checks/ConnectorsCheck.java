@@ -18,6 +18,7 @@ class ConnectorsCheck {
   private static final CamundaProcessTestExtension EXTENSION =
       new CamundaProcessTestExtension()
           .withConnectorsSecret("URL", API.url())
+          .withConnectorsSecret("HOST", "host.testcontainers.internal")
           .withConnectorsEnv("ENV_TOKEN", "from-env")
           .withConnectorsEnv("LOGGING_LEVEL_ROOT", "debug")
           .withConnectorsDockerImageName("mirror/connectors");
@@ -32,6 +33,11 @@ class ConnectorsCheck {
   @Test
   void hasTheSecretOfTheFile() {
     assertThat(API.call(client, "FILE_TOKEN")).isEqualTo("Bearer from-file");
+  }
+
+  @Test
+  void replacesTheHostOfTheContainers() {
+    assertThat(API.call(client, "HOST")).isEqualTo("Bearer localhost");
   }
 
   @Test

@@ -2,7 +2,6 @@ package checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.camunda.client.CamundaClient;
 import org.junit.jupiter.api.Test;
 import skep.junit.Skep;
 import skep.junit.SkepTest;
@@ -11,7 +10,7 @@ import skep.junit.SkepTest;
 class CWithoutSpringCheck {
   @Test
   void keepsItsJob(Skep skep) {
-    try (var client = CamundaClient.newClientBuilder().restAddress(skep.restAddress()).build()) {
+    try (var client = Clients.of(skep)) {
       client.newDeployResourceCommand().addResourceFromClasspath("work.bpmn").execute();
       client.newCreateInstanceCommand().bpmnProcessId("work").latestVersion().execute();
       var request = client.newActivateJobsCommand().jobType("work").maxJobsToActivate(1);

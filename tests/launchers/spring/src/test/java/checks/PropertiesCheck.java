@@ -28,7 +28,7 @@ import skep.junit.SkepTest;
       "camunda.process-test.camunda-env-vars.ZEEBE_BROKER_CLUSTER_PARTITIONSCOUNT=2",
       "camunda.process-test.camunda-docker-image-version=8.8.0",
       "camunda.process-test.camunda-exposed-ports[0]=9000",
-      "camunda.process-test.remote.client.rest-address=http://127.0.0.1:1",
+      "camunda.process-test.remote.client.request-timeout=PT30S",
       "camunda.process-test.coverage.report-directory=target/own-coverage"
     })
 class PropertiesCheck {
@@ -38,8 +38,9 @@ class PropertiesCheck {
   @Autowired private CamundaProcessTestContext context;
 
   @DynamicPropertySource
-  static void addUrl(DynamicPropertyRegistry registry) {
+  static void addUrls(DynamicPropertyRegistry registry) {
     registry.add("camunda.process-test.connectors-secrets.URL", API::url);
+    registry.add("camunda.process-test.remote.client.rest-address", API::url);
   }
 
   @AfterAll

@@ -6,7 +6,6 @@ import io.camunda.process.test.api.CamundaAssert;
 import io.camunda.zeebe.model.bpmn.Bpmn;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -18,7 +17,7 @@ final class Api implements AutoCloseable {
 
   Api() {
     try {
-      server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+      server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
     } catch (IOException error) {
       throw new UncheckedIOException(error);
     }
@@ -32,9 +31,8 @@ final class Api implements AutoCloseable {
     server.start();
   }
 
-  /** As a suite writes it for a container. @SkepTest replaces the host with localhost. */
   String url() {
-    return "http://host.testcontainers.internal:" + server.getAddress().getPort();
+    return "http://127.0.0.1:" + server.getAddress().getPort();
   }
 
   /** Runs the process, and returns the Authorization header that the connector sent. */
