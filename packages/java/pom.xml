@@ -74,6 +74,12 @@
       <version>7.1.1</version>
       <scope>provided</scope>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot</artifactId>
+      <version>4.2.1</version>
+      <scope>provided</scope>
+    </dependency>
 
     <!-- The exporter host. Its users copy these with `dependency:copy-dependencies`. -->
     <dependency>
@@ -130,6 +136,24 @@
   <build>
     <directory>${compat.directory}</directory>
     <plugins>
+      <!-- A folder of its own, so that src/main compiles without the exporter host's libraries. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <version>3.9.1</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>add-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>src/exporter/java</source>
+              </sources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
