@@ -13,6 +13,8 @@ export interface Rights {
   tenants: Ids;
   groups: readonly string[];
   permissions: Partial<Record<Permission, Ids>>;
+  hasIdentityProvider?: boolean;
+  storesUsers?: boolean;
 }
 
 export type ProcessPermission = PermissionType<"PROCESS_DEFINITION">;
@@ -37,6 +39,16 @@ export class Access {
 
   get tenants(): Ids {
     return this.rights?.tenants ?? "*";
+  }
+
+  /** People log in at an identity provider, so only those who have logged in are known. */
+  get hasIdentityProvider(): boolean {
+    return this.rights?.hasIdentityProvider ?? false;
+  }
+
+  /** Whether users with passwords can be created. */
+  get storesUsers(): boolean {
+    return this.rights?.storesUsers ?? true;
   }
 
   get canReadTasks(): boolean {

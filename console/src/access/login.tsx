@@ -5,6 +5,7 @@ import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { address, BASE } from "../address.ts";
 import { Form } from "../parts/form.tsx";
 import { Failed } from "../parts/small.tsx";
+import { cachedLabelText } from "../people/directory.ts";
 import type { Session } from "./access.ts";
 import { logIn, readSession, SESSION_QUERY } from "./session.ts";
 
@@ -36,6 +37,8 @@ interface DialogProps {
 
 /** Covers a page whose session has expired. It cannot be dismissed. */
 export function LoginDialog({ session, username }: DialogProps) {
+  const client = useQueryClient();
+  const person = username && cachedLabelText(client, username);
   const dialog = useRef<HTMLDialogElement>(null);
   const label = useId();
   const show = () => dialog.current?.isConnected && dialog.current.showModal();
@@ -58,7 +61,7 @@ export function LoginDialog({ session, username }: DialogProps) {
       <div class="stack">
         <h2 id={label}>Your session has ended</h2>
         <p>
-          Log in again{username && ` as ${username}`} to continue. What you typed is kept.
+          Log in again{person && ` as ${person}`} to continue. What you typed is kept.
           {session.authentication === "oidc" && " The login opens in a new tab."}
         </p>
         {session.authentication === "oidc" ? (

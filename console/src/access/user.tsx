@@ -1,7 +1,9 @@
 /** The current user in the header, and the warning about a server without authentication. */
+
 import { useState } from "preact/hooks";
 import { Icon } from "../parts/icon.tsx";
 import { Button } from "../parts/small.tsx";
+import { PersonName } from "../people/name.tsx";
 import { useAccess } from "./context.ts";
 import { Logout } from "./logout.tsx";
 
@@ -11,7 +13,7 @@ export function CurrentUser() {
   if (!user) return null;
   return (
     <div class="row user">
-      <b title={`Logged in as ${user.id}`}>{user.id}</b>
+      <b>{user.isClient ? user.id : <PersonName username={user.id} />}</b>
       <Button onClick={() => setIsLeaving(true)}>Log out</Button>
       {isLeaving && <Logout onCancel={() => setIsLeaving(false)} />}
     </div>

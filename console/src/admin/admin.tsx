@@ -1,4 +1,5 @@
 /** The admin pages: identity data and the audit log. The entry of a lazily loaded chunk. */
+
 import { useAccess } from "../access/context.ts";
 import { lacking, permissionText } from "../access/denial.ts";
 import { address, usePlace } from "../address.ts";
@@ -7,6 +8,7 @@ import { AuditLog } from "./audit.tsx";
 import { EntityDetail } from "./detail.tsx";
 import { ENTITIES, type Entity } from "./entities.ts";
 import { EntityList } from "./list.tsx";
+import { SingleSignOnUsers } from "./profiles.tsx";
 import "./admin.css";
 
 const AUDIT_LOG = { path: "audit-log", title: "Audit log", resource: "AUDIT_LOG" } as const;
@@ -55,7 +57,9 @@ export function AdminPage({ section }: { section?: string }) {
 function EntityPage({ entity }: { entity: Entity }) {
   // A query parameter, because an id with a dot would look like a file name in the path.
   const id = usePlace().query.get("id");
+  const { hasIdentityProvider } = useAccess();
   if (id) return <EntityDetail key={id} entity={entity} id={id} />;
+  if (entity.path === "users" && hasIdentityProvider) return <SingleSignOnUsers />;
   return (
     <>
       {entity.note && <p class="quiet">{entity.note}</p>}

@@ -1,10 +1,12 @@
 /** Requests of the admin pages. */
+
 import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useMemo } from "preact/hooks";
 import type { Access } from "../access/access.ts";
 import { SESSION_QUERY } from "../access/session.ts";
 import { address } from "../address.ts";
 import { type Search, searchAll } from "../api/paging.ts";
+import { PEOPLE_QUERY } from "../people/directory.ts";
 import { type Entity, type Row, textOf } from "./entities.ts";
 
 /** Rows that a text search reads. */
@@ -38,9 +40,15 @@ export const searchOf = (sortBy: string, filter?: Row): Search => ({
 
 /**
  * The rows with `text` in any property, ignoring case. The API has no such filter, and none at all for members, so
- * the list is loaded once and searched here.
+ * the list is loaded once and searched here. A row also matches if it has one of the `usernames`.
  */
-export function useMatches(path: string, search: Search, text: string, enabled: boolean) {
+export function useMatches(
+  path: string,
+  search: Search,
+  text: string,
+  enabled: boolean,
+  usernames?: readonly string[],
+) {
   const all = useQuery({
     queryKey: ["admin", "all", path, search],
     queryFn: ({ signal }) => searchAll<Row>(path, search, { signal, max: SEARCHED_MAX }),
@@ -49,13 +57,15 @@ export function useMatches(path: string, search: Search, text: string, enabled: 
   const rows = useMemo(() => {
     const wanted = text.trim().toLowerCase();
     return all.data?.items.filter((row) =>
-      Object.values(row).some((it) => textOf(it).toLowerCase().includes(wanted)),
+      Object.values(row)
+        .map(textOf)
+        .some((it) => it.toLowerCase().includes(wanted) || usernames?.includes(it)),
     );
-  }, [all.data, text]);
+  }, [all.data, text, usernames]);
   return { all, rows };
 }
 
-/** A change of identity data. It refreshes the admin pages and the user's own rights. */
+/** A change of identity data. It refreshes the admin pages, the display names and the user's own rights. */
 export function useChange<Draft, T>(
   send: (draft: Draft) => Promise<T>,
   onDone: (result: T) => void,
@@ -63,6 +73,7 @@ export function useChange<Draft, T>(
   const client = useQueryClient();
   const refresh = () => {
     client.invalidateQueries({ queryKey: ["admin"] });
+    client.invalidateQueries({ queryKey: PEOPLE_QUERY });
     client.invalidateQueries({ queryKey: SESSION_QUERY });
   };
   return useMutation({

@@ -6,10 +6,11 @@ export interface AuditField {
   name: string;
   title: string;
   options?: readonly string[];
+  isPerson?: boolean;
 }
 
 export const AUDIT_FIELDS: readonly AuditField[] = [
-  { name: "actorId", title: "Actor" },
+  { name: "actorId", title: "Actor", isPerson: true },
   { name: "action", title: "Action" },
   {
     name: "category",

@@ -1,5 +1,6 @@
 /** The audit log: who did what, when, from where, and with which result. */
 
+import type { ComponentChildren } from "preact";
 import { useAccess } from "../access/context.ts";
 import { narrowTenantColumns, TenantFilter } from "../access/tenants.tsx";
 import { change, changed, usePlace } from "../address.ts";
@@ -14,6 +15,8 @@ import { Icon } from "../parts/icon.tsx";
 import { MorePages } from "../parts/more.tsx";
 import { Button, Failed, Loading, Pairs, Time } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
+import { PersonFilter } from "../people/filter.tsx";
+import { PersonName } from "../people/name.tsx";
 import { AUDIT_FIELDS, auditSearch } from "./audit-filter.ts";
 import { cell } from "./list.tsx";
 
@@ -29,8 +32,10 @@ const COLUMNS: readonly Column<Entry>[] = [
   },
   {
     title: "Actor",
-    cell: (it) =>
-      it.actorId ? cell(it.actorId) : <span class="quiet">{words(it.actorType ?? "")}</span>,
+    cell: ({ actorId, actorType }) => {
+      if (!actorId) return <span class="quiet">{words(actorType ?? "")}</span>;
+      return actorType === "USER" ? <PersonName username={actorId} /> : cell(actorId);
+    },
   },
   { title: "Category", kind: "narrow", cell: (it) => words(it.category) },
   {
@@ -40,7 +45,14 @@ const COLUMNS: readonly Column<Entry>[] = [
   {
     title: "Entity",
     kind: "narrow",
-    cell: (it) => cell(`${words(it.entityType ?? "")} ${it.entityKey ?? ""}`),
+    cell: ({ entityType, entityKey }) =>
+      entityType === "USER" && entityKey ? (
+        <>
+          User <PersonName username={entityKey} isPlain />
+        </>
+      ) : (
+        cell(`${words(entityType ?? "")} ${entityKey ?? ""}`)
+      ),
   },
   {
     title: "Result",
@@ -69,9 +81,11 @@ export function AuditLog() {
       <FilterBar>
         <TimeFilter name="from" title="From" />
         <TimeFilter name="to" title="Before" />
-        {AUDIT_FIELDS.map(({ options, ...field }) =>
+        {AUDIT_FIELDS.map(({ options, isPerson, ...field }) =>
           options ? (
             <SelectFilter key={field.name} {...field} options={enumOptions(options)} />
+          ) : isPerson ? (
+            <PersonFilter key={field.name} {...field} />
           ) : (
             <TextFilter key={field.name} {...field} />
           ),
@@ -108,10 +122,24 @@ export function AuditLog() {
   );
 }
 
+/** Whether this field of the entry holds a username. */
+const isUsername = (entry: Entry, name: string): boolean =>
+  ({
+    actorId: entry.actorType,
+    entityKey: entry.entityType,
+    relatedEntityKey: entry.relatedEntityType,
+  })[name] === "USER";
+
 const factsOf = (entry: Entry) =>
   Object.entries(entry)
     .filter(([, value]) => value !== null && value !== "")
-    .map(([name, value]): [string, string] => [
+    .map(([name, value]): [string, ComponentChildren] => [
       words(name.replace(/[A-Z]/g, " $&")),
-      name === "timestamp" ? fullMoment(entry.timestamp) : String(value),
+      name === "timestamp" ? (
+        fullMoment(entry.timestamp)
+      ) : isUsername(entry, name) ? (
+        <PersonName username={String(value)} />
+      ) : (
+        String(value)
+      ),
     ]);

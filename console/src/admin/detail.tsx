@@ -8,7 +8,7 @@ import { Button, Failed, LoadingOrFailed, Pairs } from "../parts/small.tsx";
 import { apiPath, canChange } from "./api.ts";
 import { applicable, ENTITIES, type Entity, OWNERS, type Row, textOf } from "./entities.ts";
 import { EntityDialog, FormDialog } from "./form.tsx";
-import { EntityList } from "./list.tsx";
+import { EntityList, fieldCell } from "./list.tsx";
 import { Members } from "./members.tsx";
 
 export function EntityDetail({ entity, id }: { entity: Entity; id: string }) {
@@ -27,7 +27,9 @@ export function EntityDetail({ entity, id }: { entity: Entity; id: string }) {
     return address(["admin", entity.path]);
   };
   const shown = applicable(entity.fields, row).filter((it) => it.type !== "password");
-  const facts = <Pairs of={shown.map(({ name, title }) => [title, textOf(row[name]) || "–"])} />;
+  const facts = (
+    <Pairs of={shown.map((it) => [it.title, textOf(row[it.name]) ? fieldCell(it, row) : "–"])} />
+  );
   return (
     <>
       <Failed error={error} />
@@ -43,9 +45,11 @@ export function EntityDetail({ entity, id }: { entity: Entity; id: string }) {
           )}
           <span class="end row">
             {canUpdate && <Button onClick={() => setDialog("edit")}>Edit</Button>}
-            {canUpdate && entity.fields.some((it) => it.type === "password") && (
-              <Button onClick={() => setDialog("password")}>Change password</Button>
-            )}
+            {canUpdate &&
+              !access.hasIdentityProvider &&
+              entity.fields.some((it) => it.type === "password") && (
+                <Button onClick={() => setDialog("password")}>Change password</Button>
+              )}
             {canChange(access, entity, row, "DELETE") && (
               <Button class="danger" onClick={() => setDialog("delete")}>
                 Delete

@@ -195,6 +195,7 @@ export const ENTITIES: Readonly<Record<EntityId, Entity>> = {
       {
         name: "resourceId",
         title: "Resource ID",
+        refersTo: (draft) => (resourceOf(draft) === "USER" ? "users" : undefined),
         hint: (draft) => {
           const id = RESOURCE_IDS[resourceOf(draft)];
           return id ? `* for all, or ${id}.` : "* for all.";
@@ -212,6 +213,9 @@ export const ENTITIES: Readonly<Record<EntityId, Entity>> = {
     onDelete: "The owner loses these permissions, unless another authorization grants them.",
   },
 };
+
+/** Whether the field holds the username of a person. */
+export const isPerson = (field: Field, row: Row): boolean => field.refersTo?.(row) === "users";
 
 export const applicable = (fields: readonly Field[], draft: Row): Field[] =>
   fields.filter((it) => it.applies?.(draft) ?? true);

@@ -1,18 +1,21 @@
 /** The form control of a field. */
+
 import { useId, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
+import { PersonPicker } from "../people/picker.tsx";
 import { apiPath, idOf, searchOf, useMatches } from "./api.ts";
-import { ENTITIES, type Entity, type Field, type Row, textOf } from "./entities.ts";
+import { ENTITIES, type Entity, type Field, isPerson, type Row, textOf } from "./entities.ts";
 
 const SUGGESTIONS_MAX = 50;
 
 interface Props {
   field: Field;
   draft: Row;
-  onChange: (value: string | readonly string[]) => void;
+  /** `isChosen` marks the username of a person from the suggestions. */
+  onChange: (value: string | readonly string[], isChosen?: boolean) => void;
 }
 
-export function FieldInput({ field, draft, onChange }: Props) {
+export function FieldInput({ field, draft, isTyped, onChange }: Props & { isTyped: boolean }) {
   const id = useId();
   const [wasFocused, setWasFocused] = useState(false);
   if (field.type === "checkboxes")
@@ -25,6 +28,25 @@ export function FieldInput({ field, draft, onChange }: Props) {
     required: !field.isOptional,
     "aria-describedby": hint && `${id}-hint`,
   };
+  const hintText = hint && (
+    <small id={`${id}-hint`} class="quiet">
+      {hint}
+    </small>
+  );
+  if (isPerson(field, draft)) {
+    return (
+      <div>
+        <PersonPicker
+          label={field.title}
+          required={common.required}
+          aria-describedby={common["aria-describedby"]}
+          value={{ text: common.value, isChosen: !isTyped }}
+          onChange={({ text, isChosen }) => onChange(text, isChosen)}
+        />
+        {hintText}
+      </div>
+    );
+  }
   return (
     <div>
       <label class="field" for={id}>
@@ -48,11 +70,7 @@ export function FieldInput({ field, draft, onChange }: Props) {
           />
         )}
       </label>
-      {hint && (
-        <small id={`${id}-hint`} class="quiet">
-          {hint}
-        </small>
-      )}
+      {hintText}
       {target && wasFocused && (
         <Suggestions id={`${id}-ids`} entity={ENTITIES[target]} text={common.value} />
       )}

@@ -1,4 +1,5 @@
 /** Dialogs that change identity data. */
+
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
@@ -8,8 +9,19 @@ import { SaveError } from "../conflicts/notice.tsx";
 import type { Resolution } from "../conflicts/resolver.ts";
 import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
 import { Form } from "../parts/form.tsx";
+import { NameConfirmation } from "../people/confirmation.tsx";
+import { searchPeople } from "../people/directory.ts";
+import { namesOthers, UnresolvedName } from "../people/resolve.ts";
 import { apiPath, idOf, pageOf, useChange } from "./api.ts";
-import { applicable, bodyOf, type Entity, type Field, type Row } from "./entities.ts";
+import {
+  applicable,
+  bodyOf,
+  type Entity,
+  type Field,
+  isPerson,
+  type Row,
+  textOf,
+} from "./entities.ts";
 import { FieldInput } from "./fields.tsx";
 import { updateBody } from "./update.ts";
 
@@ -28,17 +40,39 @@ interface FormProps {
   children?: ComponentChildren;
 }
 
+interface Submission {
+  entered: Row;
+  resolution?: Resolution;
+  unconfirmed?: readonly string[];
+}
+
+/**
+ * People can often choose their own login and display name, so rights never go to whoever has the typed one. An unknown
+ * username is valid, because rights can be granted before the first login.
+ */
+async function checkUsername(text: string): Promise<void> {
+  if (text !== "" && namesOthers(text, await searchPeople({ text })))
+    throw new UnresolvedName(text, true);
+}
+
 export function FormDialog(props: FormProps) {
   const { title, fields, initial = {}, action, isDangerous, send, onClose, children } = props;
   const [draft, setDraft] = useState(initial);
   const hasPassword = fields.some((it) => it.type === "password");
+  /** The fields whose value was typed, and neither chosen from the suggestions nor confirmed. */
+  const [typed, setTyped] = useState<readonly string[]>([]);
+  const { authentication } = useAccess().session;
   const submit = useChange(
-    async ({ entered, resolution }: { entered: Row; resolution?: Resolution }) => {
+    async ({ entered, resolution, unconfirmed = typed }: Submission) => {
       if (hasPassword && entered.password !== entered.repeated)
         throw new Error("The passwords differ.");
       const body = bodyOf(fields, entered);
       const empty = fields.find((it) => it.type === "checkboxes" && body[it.name]?.length === 0);
       if (empty) throw new Error(`${empty.title}: choose at least one.`);
+      if (authentication !== "none") {
+        for (const it of fields.filter((it) => isPerson(it, body) && unconfirmed.includes(it.name)))
+          await checkUsername(textOf(body[it.name]));
+      }
       return send(body, resolution);
     },
     (next) => {
@@ -46,6 +80,12 @@ export function FormDialog(props: FormProps) {
       if (next) go(next);
     },
   );
+  const unresolved = submit.error instanceof UnresolvedName ? submit.error : undefined;
+  const confirm = ({ text }: UnresolvedName) => {
+    const unconfirmed = typed.filter((it) => textOf(draft[it]).trim() !== text);
+    setTyped(unconfirmed);
+    submit.mutate({ entered: draft, unconfirmed });
+  };
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => {
     // The dialog focuses this control when it opens, instead of its close button.
@@ -60,11 +100,26 @@ export function FormDialog(props: FormProps) {
             key={field.name}
             field={field}
             draft={draft}
-            onChange={(value) => setDraft((before) => ({ ...before, [field.name]: value }))}
+            isTyped={typed.includes(field.name)}
+            onChange={(value, isChosen) => {
+              setDraft((before) => ({ ...before, [field.name]: value }));
+              setTyped((before) => [
+                ...before.filter((it) => it !== field.name),
+                ...(isChosen ? [] : [field.name]),
+              ]);
+              if (unresolved) submit.reset();
+            }}
           />
         ))}
+        {unresolved && (
+          <NameConfirmation
+            name={unresolved}
+            action={`${action} anyway`}
+            onConfirm={() => confirm(unresolved)}
+          />
+        )}
         <SaveError
-          error={submit.error}
+          error={unresolved ? null : submit.error}
           action={action}
           onResolve={(resolution) => submit.mutate({ entered: draft, resolution })}
         />

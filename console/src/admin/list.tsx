@@ -1,16 +1,21 @@
 /** A paged list with a text search, for entities and for members. */
+
+import { useQuery } from "@tanstack/preact-query";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { change, usePlace } from "../address.ts";
 import { isPartial, type Search, usePaged } from "../api/paging.ts";
+import type { People } from "../api/schema.ts";
 import { Empty } from "../cluster/health.tsx";
 import { count } from "../format.ts";
 import { MorePages } from "../parts/more.tsx";
 import { Button, Failed, Loading } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
+import { searchQuery } from "../people/directory.ts";
+import { PersonName } from "../people/name.tsx";
 import { apiPath, idOf, pageOf, SEARCHED_MAX, searchOf, useMatches } from "./api.ts";
-import { type Entity, type Row, textOf } from "./entities.ts";
+import { type Entity, type Field, isPerson, type Row, textOf } from "./entities.ts";
 import { EntityDialog } from "./form.tsx";
 
 interface Props {
@@ -21,9 +26,13 @@ interface Props {
   keyOf: (row: Row) => string;
   /** The URL parameter that holds the search text. */
   parameter: string;
+  /** Rows have usernames, so the search covers display names too. */
+  hasPeople: boolean;
   /** Buttons beside the search field. */
   children: ComponentChildren;
 }
+
+const usernamesOf = ({ items }: People) => items.map((it) => it.username);
 
 export function SearchableList({
   label,
@@ -32,12 +41,18 @@ export function SearchableList({
   columns,
   keyOf,
   parameter,
+  hasPeople,
   children,
 }: Props) {
   const text = usePlace().query.get(parameter) ?? "";
   const isSearching = text.trim() !== "";
   const paged = usePaged<Row>(["admin"], path, search, { enabled: !isSearching });
-  const matches = useMatches(path, search, text, isSearching);
+  const people = useQuery({
+    ...searchQuery({ text: text.trim() }),
+    enabled: hasPeople && isSearching,
+    select: usernamesOf,
+  });
+  const matches = useMatches(path, search, text, isSearching, hasPeople ? people.data : undefined);
   const rows = isSearching ? matches.rows : paged.data?.items;
   const error = isSearching ? matches.all.error : paged.error;
   const what = label.toLowerCase();
@@ -75,29 +90,38 @@ export const cell = (value: Row[string]): ComponentChildren => (
   <span title={textOf(value)}>{textOf(value)}</span>
 );
 
+export const fieldCell = (field: Field, row: Row): ComponentChildren =>
+  isPerson(field, row) && row[field.name] !== "*" ? (
+    <PersonName username={textOf(row[field.name])} />
+  ) : (
+    cell(row[field.name])
+  );
+
 /** `preset` filters the list and prefills the form for a new entity. */
 export function EntityList({ entity, preset }: { entity: Entity; preset?: Row }) {
   const access = useAccess();
   const [isCreating, setIsCreating] = useState(false);
   const shown = entity.fields.filter((it) => it.type !== "password" && !preset?.[it.name]);
   const columns = shown.map(
-    ({ name, title, type, isOptional }, at): Column<Row> => ({
-      title,
-      ...(isOptional && { kind: "narrow" }),
-      ...(type === "checkboxes" && { kind: "wide" }),
+    (field, at): Column<Row> => ({
+      title: field.title,
+      ...(field.isOptional && { kind: "narrow" }),
+      ...(field.type === "checkboxes" && { kind: "wide" }),
       cell: (row) =>
         at > 0 ? (
-          cell(row[name])
+          fieldCell(field, row)
         ) : (
           <>
-            <a href={pageOf(entity.path, idOf(entity, row))}>{cell(row[name])}</a>
+            <a href={pageOf(entity.path, idOf(entity, row))}>{cell(row[field.name])}</a>
             {entity.isBuiltIn?.(row) && <span class="count">built-in</span>}
           </>
         ),
     }),
   );
   const canCreate =
-    access.canAny(`${entity.resource}:CREATE`) && !(preset && entity.isBuiltIn?.(preset));
+    access.canAny(`${entity.resource}:CREATE`) &&
+    !(preset && entity.isBuiltIn?.(preset)) &&
+    (entity.path !== "users" || access.storesUsers);
   return (
     <>
       <SearchableList
@@ -107,6 +131,7 @@ export function EntityList({ entity, preset }: { entity: Entity; preset?: Row })
         columns={columns}
         keyOf={(row) => idOf(entity, row)}
         parameter="find"
+        hasPeople={entity.path === "authorizations"}
       >
         {canCreate && (
           <Button class={preset ? "" : "main"} onClick={() => setIsCreating(true)}>

@@ -1,10 +1,13 @@
 /** The members of a group, role or tenant, one tab per member type. */
+
 import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { call } from "../api/client.ts";
 import { Button } from "../parts/small.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
+import { useLabelText } from "../people/directory.ts";
+import { PersonName } from "../people/name.tsx";
 import { apiPath, pageOf, searchOf } from "./api.ts";
 import {
   ENTITIES,
@@ -44,14 +47,35 @@ export function Members({ entity, id }: Props) {
   );
 }
 
+const useMemberLabel = (member: string, isPerson: boolean): string =>
+  useLabelText(isPerson ? member : undefined) || member;
+
+function Remove({
+  member,
+  isPerson,
+  onClick,
+}: {
+  member: string;
+  isPerson: boolean;
+  onClick: () => void;
+}) {
+  const label = useMemberLabel(member, isPerson);
+  return (
+    <Button class="bare" aria-label={`Remove ${label}`} onClick={onClick}>
+      Remove
+    </Button>
+  );
+}
+
 function MemberList({ entity, id, type }: Props & { type: MemberType }) {
   const access = useAccess();
   const [isAdding, setIsAdding] = useState(false);
   const [removed, setRemoved] = useState<string>();
   const canUpdate = access.can(`${entity.resource}:UPDATE`, id);
   const target = type.path === "clients" ? undefined : ENTITIES[type.path];
+  const hasPeople = type.path === "users";
   // Users of an OIDC provider are not stored, so they have no page.
-  const hasPages = type.path !== "users" || access.session.authentication !== "oidc";
+  const hasPages = !hasPeople || access.session.authentication !== "oidc";
   const field: Field = {
     name: type.id,
     title: target?.fields[0].title ?? "Client ID",
@@ -64,27 +88,23 @@ function MemberList({ entity, id, type }: Props & { type: MemberType }) {
     return undefined;
   };
   const name: Column<Row> = {
-    title: field.title,
-    cell: (row) =>
-      target && hasPages && access.can(`${target.resource}:READ`, keyOf(row)) ? (
-        <a href={pageOf(target.path, keyOf(row))}>{cell(keyOf(row))}</a>
-      ) : (
-        cell(keyOf(row))
-      ),
+    title: hasPeople ? "User" : field.title,
+    cell: (row) => {
+      const member = keyOf(row);
+      const canOpen = target && hasPages && access.can(`${target.resource}:READ`, member);
+      const href = canOpen ? pageOf(target.path, member) : undefined;
+      if (hasPeople) return <PersonName username={member} href={href} />;
+      return href ? <a href={href}>{cell(member)}</a> : cell(member);
+    },
   };
   const actions: Column<Row> = {
     title: "Actions",
     kind: "number",
     cell: (row) => (
-      <Button
-        class="bare"
-        aria-label={`Remove ${keyOf(row)}`}
-        onClick={() => setRemoved(keyOf(row))}
-      >
-        Remove
-      </Button>
+      <Remove member={keyOf(row)} isPerson={hasPeople} onClick={() => setRemoved(keyOf(row))} />
     ),
   };
+  const removedLabel = useMemberLabel(removed ?? "", hasPeople);
   const owner = `${entity.singular} ${id}`;
   return (
     <>
@@ -95,6 +115,7 @@ function MemberList({ entity, id, type }: Props & { type: MemberType }) {
         columns={canUpdate ? [name, actions] : [name]}
         keyOf={keyOf}
         parameter="member"
+        hasPeople={hasPeople}
       >
         {canUpdate && <Button onClick={() => setIsAdding(true)}>Add {type.singular}</Button>}
       </SearchableList>
@@ -109,7 +130,7 @@ function MemberList({ entity, id, type }: Props & { type: MemberType }) {
       )}
       {removed !== undefined && (
         <FormDialog
-          title={`Remove ${type.singular} ${removed}`}
+          title={`Remove ${type.singular} ${removedLabel}`}
           fields={[]}
           action="Remove"
           isDangerous
@@ -117,7 +138,7 @@ function MemberList({ entity, id, type }: Props & { type: MemberType }) {
           onClose={() => setRemoved(undefined)}
         >
           <p>
-            The {type.singular} {removed} loses the access that the {owner} gives.
+            The {type.singular} {removedLabel} loses the access that the {owner} gives.
           </p>
         </FormDialog>
       )}

@@ -7,9 +7,10 @@ import { count } from "../format.ts";
 import type { Model } from "../model/model.ts";
 import { Icon } from "../parts/icon.tsx";
 import { Button, Time } from "../parts/small.tsx";
+import { PersonName } from "../people/name.tsx";
 import { BODY, itemText, keyOf, type Path, pathText, type Scope, scopeName } from "./scopes.ts";
 import { NO_SELECTION, type Selection, selecting } from "./selection.ts";
-import { lasted, type Scale } from "./timeline.ts";
+import { lasted, type Note, type Scale } from "./timeline.ts";
 
 /** The state that all rows of a history share. */
 export interface Tree {
@@ -17,7 +18,7 @@ export interface Tree {
   selection: Selection;
   filter: object;
   scale: Scale;
-  notes: ReadonlyMap<string, string>;
+  notes: ReadonlyMap<string, Note>;
   now: number;
 }
 
@@ -63,11 +64,12 @@ export function HistoryRow({ scope, path, model, depth, toggle }: Props) {
     it.processInstanceKey === instance
       ? changed(selection.key === keyOf(it) ? NO_SELECTION : selecting(it))
       : address(["instances", it.processInstanceKey], selecting(it));
+  const { text, username } = notes.get(keyOf(it)) ?? {};
   const note = [
     path && !iteration && path.length > 1 && `in ${pathText(path.slice(0, -1), model)}`,
     it.type === BODY && "multi-instance",
     iteration?.item && itemText(iteration.item),
-    notes.get(keyOf(it)),
+    text,
   ]
     .filter(Boolean)
     .join(" · ");
@@ -102,6 +104,12 @@ export function HistoryRow({ scope, path, model, depth, toggle }: Props) {
       </span>
       <span class="note" title={note}>
         {note || lasted(it, now)}
+        {username && (
+          <>
+            {" "}
+            <PersonName username={username} isPlain />
+          </>
+        )}
       </span>
       <span class="track" title={lasted(it, now)} aria-hidden="true">
         <span style={{ left: `${from * 100}%`, width: `max(3px, ${(to - from) * 100}%)` }} />

@@ -36,18 +36,21 @@ export class Scale {
   }
 }
 
+export interface Note {
+  text: string;
+  /** The person whose name ends the text. */
+  username?: string;
+}
+
 /** What is worth a word about an element instance, by its key. */
-export function notes(page: InstancePage): Map<string, string> {
-  const notes = new Map<string, string>();
+export function notes(page: InstancePage): Map<string, Note> {
+  const notes = new Map<string, Note>();
   const note = (key: string | null, text: string) =>
-    key !== null && text !== "" && notes.set(key, text);
-  for (const it of page.userTasks.items)
-    note(
-      it.elementInstanceKey,
-      it.assignee
-        ? `${it.state === "COMPLETED" ? "completed by" : "assigned to"} ${it.assignee}`
-        : "",
-    );
+    key !== null && text !== "" && notes.set(key, { text });
+  for (const it of page.userTasks.items) {
+    const text = it.state === "COMPLETED" ? "completed by" : "assigned to";
+    if (it.assignee) notes.set(it.elementInstanceKey, { text, username: it.assignee });
+  }
   // Only the called decision counts, not those that it requires; after a retry, its newest evaluation.
   for (const it of page.decisions.items.toReversed()) {
     if (it.decisionDefinitionKey === it.rootDecisionDefinitionKey)

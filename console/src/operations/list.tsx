@@ -1,4 +1,5 @@
 /** All batch operations on the server. */
+
 import { address, usePlace } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
 import { parameter, sortBy } from "../api/parameters.ts";
@@ -9,6 +10,7 @@ import { enumOptions, FilterBar, SelectFilter, TextFilter } from "../parts/filte
 import { PagedList } from "../parts/list.tsx";
 import { Time } from "../parts/small.tsx";
 import type { Column } from "../parts/table.tsx";
+import { PersonName } from "../people/name.tsx";
 import { processedOf } from "./controls.tsx";
 import { FailedCount, OperationState } from "./result.tsx";
 
@@ -29,8 +31,14 @@ const TYPES = [
 
 const STATES = ["ACTIVE", "SUSPENDED", "COMPLETED", "CANCELED"];
 
-export const actorOf = ({ actorId, actorType }: BatchOperation): string =>
-  actorId ? `${actorId}${actorType === "CLIENT" ? " (client)" : ""}` : "Anonymous";
+export const actorOf = ({ actorId, actorType }: BatchOperation) =>
+  !actorId ? (
+    "Anonymous"
+  ) : actorType === "CLIENT" ? (
+    `${actorId} (client)`
+  ) : (
+    <PersonName username={actorId} />
+  );
 
 const COLUMNS: readonly Column<BatchOperation>[] = [
   {

@@ -14,7 +14,7 @@ interface Props {
 }
 
 const TEXT =
-  "textarea, [contenteditable], input:not([type=search], [type=checkbox], [type=radio], [type=file], [list])";
+  "textarea, [contenteditable], input:not([type=search], [type=checkbox], [type=radio], [type=file], [list], .person-picker *)";
 
 const textOf = (field: Element): string => (field as HTMLInputElement).value ?? field.textContent;
 

@@ -1,19 +1,23 @@
 /** The dialog that assigns a task to another user. */
-import { useMutation, useQuery } from "@tanstack/preact-query";
-import { useId, useState } from "preact/hooks";
+import { useMutation, useQueryClient } from "@tanstack/preact-query";
+import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { TenantLabel } from "../access/tenants.tsx";
-import { post } from "../api/client.ts";
-import type { User } from "../api/schema.ts";
-import type { Found } from "../api/types.ts";
 import { Dialog, DialogFooter } from "../parts/dialog.tsx";
 import { Failed } from "../parts/small.tsx";
-import { escaped } from "../search/condition.ts";
+import { NameConfirmation } from "../people/confirmation.tsx";
+import { cachePerson, searchPeople } from "../people/directory.ts";
+import { PersonName } from "../people/name.tsx";
+import { PersonPicker } from "../people/picker.tsx";
+import {
+  NO_PERSON,
+  namesOthers,
+  onlyMatch,
+  type PersonInput,
+  UnresolvedName,
+} from "../people/resolve.ts";
 import { assign, namesOf, type Task } from "./ask.ts";
 import { plainError } from "./status.ts";
-
-/** Typing narrows the suggestions, and any name can be entered. */
-const SUGGESTIONS_MAX = 20;
 
 interface Props {
   task: Task;
@@ -28,36 +32,41 @@ export function AssignDialog({ task: live, onAssigned, onFailed, onClose }: Prop
   const [opened, setOpened] = useState<Task | undefined>(live);
   const task = opened ?? live;
   const access = useAccess();
-  const list = useId();
-  const [typed, setTyped] = useState("");
-  const name = typed.trim();
-  const hasUsers = access.session.authentication === "basic";
-  const users = useQuery({
-    queryKey: ["user-suggestions", name],
-    queryFn: ({ signal }) => {
-      const filter = { username: { $like: `${escaped(name)}*` } };
-      const search = { filter, sort: [{ field: "username" }], page: { limit: SUGGESTIONS_MAX } };
-      return post<Found<User>>("/v2/users/search", search, signal);
-    },
-    enabled: hasUsers && access.canAny("USER:READ"),
-  }).data?.items;
-  const names = new Set([...task.candidateUsers, ...(users ?? []).map((it) => it.username)]);
-  const isUnknown = name !== "" && users && access.can("USER:READ") && !names.has(name);
+  const client = useQueryClient();
+  const tenantId = access.tenantOf(task);
+  const [entered, setEntered] = useState(NO_PERSON);
+  const usernameOf = async (input: PersonInput) => {
+    if (input.isChosen) return input.text;
+    const text = input.text.trim();
+    if (text === "") throw new Error("Enter a name.");
+    if (access.session.authentication === "none") return text;
+    const found = await searchPeople({ text, tenantId });
+    const person = onlyMatch(text, found);
+    if (!person) throw new UnresolvedName(text, namesOthers(text, found));
+    cachePerson(client, person);
+    return person.username;
+  };
   const save = useMutation({
-    mutationFn: (assignee: string) => assign(task, assignee),
-    onSuccess: (_, assignee) => onAssigned(assignee),
-    onError: () => {
+    mutationFn: async (input: PersonInput) => {
+      const assignee = await usernameOf(input);
+      await assign(task, assignee);
+      return assignee;
+    },
+    onSuccess: (assignee) => onAssigned(assignee),
+    onError: (error) => {
+      if (error instanceof UnresolvedName) return;
       setOpened(undefined);
       return onFailed();
     },
   });
+  const unresolved = save.error instanceof UnresolvedName ? save.error : undefined;
   return (
     <Dialog title="Assign task" onClose={onClose}>
       <form
         class="stack"
         onSubmit={(event) => {
           event.preventDefault();
-          if (!save.isPending) save.mutate(name);
+          if (!save.isPending) save.mutate(entered);
         }}
       >
         <p>
@@ -65,30 +74,37 @@ export function AssignDialog({ task: live, onAssigned, onFailed, onClose }: Prop
           <TenantLabel of={task} />
         </p>
         <p class="quiet">
-          {task.assignee === null ? "Nobody has it now." : `${task.assignee} has it now.`} Your
-          draft is not passed on.
+          {task.assignee === null ? (
+            "Nobody has it now."
+          ) : (
+            <>
+              <PersonName username={task.assignee} isPlain /> has it now.
+            </>
+          )}{" "}
+          Your draft is not passed on.
         </p>
-        <label class="field">
-          New assignee
-          <input
-            autofocus
-            required
-            autocapitalize="off"
-            autocomplete="off"
-            list={list}
-            value={typed}
-            onInput={(event) => setTyped(event.currentTarget.value)}
+        <PersonPicker
+          label="New assignee"
+          autofocus
+          required
+          tenantId={tenantId}
+          candidates={task.candidateUsers}
+          value={entered}
+          onChange={(input) => {
+            setEntered(input);
+            if (unresolved) save.reset();
+          }}
+        />
+        {unresolved ? (
+          <NameConfirmation
+            name={unresolved}
+            tenantId={tenantId}
+            action="Assign anyway"
+            onConfirm={() => save.mutate({ text: unresolved.text, isChosen: true })}
           />
-        </label>
-        <datalist id={list}>
-          {[...names].map((it) => (
-            <option key={it} value={it} />
-          ))}
-        </datalist>
-        <p class="warned" role="status">
-          {isUnknown && `There is no user "${name}".`}
-        </p>
-        <Failed error={plainError(save.error)} />
+        ) : (
+          <Failed error={plainError(save.error)} />
+        )}
         <DialogFooter onCancel={onClose}>
           <button type="submit" class="main" aria-disabled={save.isPending}>
             Assign

@@ -1,7 +1,9 @@
 /** The buttons that claim, unassign and reassign a task. */
+
 import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { Button } from "../parts/small.tsx";
+import { PersonName } from "../people/name.tsx";
 import type { Task } from "./ask.ts";
 import { AssignDialog } from "./assign.tsx";
 import { useInboxKeys } from "./keyboard.ts";
@@ -45,7 +47,13 @@ export function Assignment({ task, me, onToggle, onAssigned, onFailed }: Assignm
       {/* Not in the place of Claim: a colleague's claim can arrive just before a click. */}
       {canToggle && !isFree && <Button onClick={onToggle}>Unassign</Button>}
       <span class="quiet">
-        {isFree ? "Unassigned" : `Assigned to ${task.assignee}`}
+        {task.assignee === null ? (
+          "Unassigned"
+        ) : (
+          <>
+            Assigned to <PersonName username={task.assignee} />
+          </>
+        )}
         {task.isJob && ". A job-based user task cannot be claimed or reassigned."}
         {canAssign && !isFree && task.assignee !== me && ". Unassign it to work on it."}
       </span>

@@ -1,4 +1,5 @@
 /** The search field above the task list, and the filters that fold away under it. */
+
 import { type ComponentChildren, Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { TenantFilter } from "../access/tenants.tsx";
@@ -6,6 +7,7 @@ import { change, usePlace } from "../address.ts";
 import { FilterBar, SelectFilter, TextFilter, TimeFilter } from "../parts/filter.tsx";
 import { ProcessInput } from "../parts/process-input.tsx";
 import { Button } from "../parts/small.tsx";
+import { PersonFilter } from "../people/filter.tsx";
 import { DATES, defaultSort, RANGE_PARAMETERS, SORTS, type TaskFilter } from "./filter.ts";
 import { TaskSearch } from "./search.tsx";
 
@@ -51,9 +53,9 @@ export function TaskFilters({ filter, children }: Props) {
         title="Candidate group"
         suggestions={myGroups.map((it) => [it, it])}
       />
-      <TextFilter name="user" title="Candidate user" />
+      <PersonFilter name="user" title="Candidate user" />
       {(list === "done" || filter.completedBy) && (
-        <TextFilter name="completedBy" title="Completed by" />
+        <PersonFilter name="completedBy" title="Completed by" />
       )}
       <SelectFilter
         name="sort"

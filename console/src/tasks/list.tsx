@@ -1,4 +1,5 @@
 /** The task list: native user tasks, then job-based ones. Each part is a search with its own pages. */
+
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { usePlace } from "../address.ts";
@@ -8,6 +9,7 @@ import { Empty } from "../cluster/health.tsx";
 import { draftChanges } from "../draft-store.ts";
 import { MorePages } from "../parts/more.tsx";
 import { Button, Failed, Loading, Nothing, Time } from "../parts/small.tsx";
+import { PersonName, PersonNames } from "../people/name.tsx";
 import { JOB_SEARCH, namesOf, TASK_SEARCH, type Task } from "./ask.ts";
 import type { Drafts } from "./drafts.ts";
 import {
@@ -201,14 +203,23 @@ function useDrafted(drafts: Drafts): string[] {
   return keys.split(",");
 }
 
+function Unassigned({ task: { candidateGroups: groups, candidateUsers: users } }: { task: Task }) {
+  if (groups.length + users.length === 0) return <span>Unassigned</span>;
+  return (
+    <span>
+      Unassigned ({groups.join(", ")}
+      {groups.length > 0 && users.length > 0 && ", "}
+      <PersonNames usernames={users} isPlain />)
+    </span>
+  );
+}
+
 function TaskLine({ it, sort, hasDraft }: { it: Task; sort: string; hasDraft: boolean }) {
   const names = namesOf(it);
   const tenant = useAccess().tenantOf(it);
   const isOpen = it.completionDate === null;
   const isLate = isOpen && it.dueDate !== null && Date.parse(it.dueDate) < Date.now();
-  const candidates = [...it.candidateGroups, ...it.candidateUsers].join(", ");
-  const unassigned = isOpen && (candidates ? `Unassigned (${candidates})` : "Unassigned");
-  const person = it.completedBy ?? it.assignee ?? unassigned;
+  const person = it.completedBy ?? it.assignee;
   const date = (title: string, at: string | null, style = "") =>
     at && (
       <span class={style}>
@@ -222,7 +233,7 @@ function TaskLine({ it, sort, hasDraft }: { it: Task; sort: string; hasDraft: bo
       <TaskSummary task={it} />
       <span class="quiet task-facts">
         {hasDraft && isOpen && <span class="warned">Draft</span>}
-        {person && <span>{person}</span>}
+        {person ? <PersonName username={person} isPlain /> : isOpen && <Unassigned task={it} />}
         {it.priority !== DEFAULT_PRIORITY && <span>priority {it.priority}</span>}
         {tenant && <span>tenant {tenant}</span>}
         {(isOpen || sort.endsWith("creationDate")) && date("created", it.creationDate)}

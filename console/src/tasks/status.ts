@@ -13,18 +13,18 @@ const BUSY: Partial<Record<Task["state"], string>> = {
   COMPLETING: "This task is being completed.",
 };
 
-/** Why this user cannot complete the task now. */
-export function obstacle(task: Task, me: string): string | undefined {
+/** Why this user cannot complete the task now. `person` is the label of whoever completed it, or else has it. */
+export function obstacle(task: Task, me: string, person: string): string | undefined {
   const { state, assignee, completedBy, completionDate } = task;
   const when = completionDate === null ? "" : ` at ${moment(completionDate)}`;
   if (state === "COMPLETED") {
     if (!completedBy) return `This task was completed${when}.`;
-    return `${completedBy === me ? "You" : completedBy} completed this task${when}.`;
+    return `${completedBy === me ? "You" : person} completed this task${when}.`;
   }
   if (state === "FAILED") return "This task has failed. An operator has to retry it.";
   if (!isOpen(task)) return `This task was canceled${when}, and is no longer needed.`;
   if (!task.isJob && assignee !== null && assignee !== me)
-    return `${assignee} has this task, so you cannot complete it.`;
+    return `${person} has this task, so you cannot complete it.`;
   if (task.isSuspended) return "This task is on hold, because its process is suspended.";
   return BUSY[state];
 }

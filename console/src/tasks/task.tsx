@@ -9,6 +9,7 @@ import { useModel } from "../api/ask.ts";
 import { Diagram } from "../diagram/diagram.tsx";
 import { Failed, Loading, Pairs, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
+import { PersonName, PersonNames } from "../people/name.tsx";
 import { namesOf, type Task } from "./ask.ts";
 import type { Drafts } from "./drafts.ts";
 import { DEFAULT_PRIORITY } from "./filter.ts";
@@ -132,16 +133,20 @@ function TaskDiagram({ task }: { task: Task }) {
 
 function Facts({ task }: { task: Task }) {
   const time = (at: string | null) => at && <Time at={at} />;
+  const person = (username: string | null | undefined) =>
+    username && <PersonName username={username} />;
   const facts = {
     Priority: task.priority !== DEFAULT_PRIORITY && String(task.priority),
     Created: time(task.creationDate),
     Due: time(task.dueDate),
     "Follow-up": time(task.followUpDate),
     Completed: task.state === "COMPLETED" && time(task.completionDate),
-    "Completed by": task.completedBy,
-    Assignee: task.completionDate !== null && task.assignee,
+    "Completed by": person(task.completedBy),
+    Assignee: task.completionDate !== null && person(task.assignee),
     "Candidate groups": task.candidateGroups.join(", "),
-    "Candidate users": task.candidateUsers.join(", "),
+    "Candidate users": task.candidateUsers.length > 0 && (
+      <PersonNames usernames={task.candidateUsers} />
+    ),
   };
   const known = Object.entries(facts).filter(([, value]) => value);
   return <Pairs class="task-facts" termClass="quiet" of={known} />;

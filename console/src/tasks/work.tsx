@@ -15,6 +15,7 @@ import { object, objectFault } from "../json.ts";
 import { Icon } from "../parts/icon.tsx";
 import { JsonEditor } from "../parts/json-editor.tsx";
 import { Button } from "../parts/small.tsx";
+import { cachedLabelText, useLabelText } from "../people/directory.ts";
 import { claim, complete, namesOf, readVariables, type TaskPage, unassign } from "./ask.ts";
 import { Assignment } from "./assignment.tsx";
 import { completeUnchanged } from "./completion.ts";
@@ -107,7 +108,8 @@ export function Work(props: Props) {
     // The page shows the current state and variables before another attempt compares them.
     onError: onChange,
   });
-  const hindrance = isGone ? GONE : obstacle(task, me);
+  const person = useLabelText(task.completedBy ?? task.assignee);
+  const hindrance = isGone ? GONE : obstacle(task, me, person);
   const isBlocked = wrong !== undefined || hindrance !== undefined;
   const submit = (resolution?: Resolution) => {
     // The second click of a double click can come before `isPending` is rendered.
@@ -241,7 +243,7 @@ export function Work(props: Props) {
                 onToggle={() => own.isPending || own.mutate()}
                 onFailed={changed}
                 onAssigned={async (assignee) => {
-                  const notice = `Assigned "${name}" to ${assignee}.`;
+                  const notice = `Assigned "${name}" to ${cachedLabelText(client, assignee)}.`;
                   if (!access.canTask("READ", { ...task, assignee })) return onLeave(notice);
                   await changed();
                   return onAction(notice);

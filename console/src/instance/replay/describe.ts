@@ -41,13 +41,12 @@ export function titleOf(frame: Frame, model: Model | undefined): string {
   return event ? `${name}: ${event}` : name;
 }
 
-/** The command in whose course a step happened, and its sender. */
-export function causeOf({ cause, causeName, worker, actorId, actorType }: Step): string {
+/** The command in whose course a step happened, and its worker. */
+export function causeOf({ cause, causeName, worker }: Step): string {
   if (!cause) return "";
   return [
     causeName ? `${CAUSES[cause]}: ${causeName}` : CAUSES[cause],
     worker && `worker ${worker}`,
-    actorId && `by ${actorType === "CLIENT" ? "client " : ""}${actorId}`,
   ]
     .filter(Boolean)
     .join(", ");

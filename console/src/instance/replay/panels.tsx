@@ -1,4 +1,5 @@
 /** The text beside the diagram: the current frame, the variables as of it, and a search over all changes. */
+
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import { UserTaskLink } from "../../access/link.tsx";
@@ -8,6 +9,7 @@ import { nameOf } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
 import { useFirstRows } from "../../parts/more.tsx";
 import { Button, Key, Nothing, Time } from "../../parts/small.tsx";
+import { PersonName } from "../../people/name.tsx";
 import { causeOf, titleOf } from "./describe.ts";
 import { type Change, elementOf, type Frame, type State } from "./frames.ts";
 import type { Step } from "./steps.ts";
@@ -162,11 +164,23 @@ export function FramePanel(props: PanelProps & { frame: Frame; state: State; pro
   );
 }
 
+/** The command of a step, and its sender. */
+function Command({ step }: { step: Step }) {
+  const { cause, actorId, actorType } = step;
+  if (!cause || !actorId) return <>{causeOf(step)}</>;
+  return (
+    <>
+      {causeOf(step)}, by{" "}
+      {actorType === "CLIENT" ? `client ${actorId}` : <PersonName username={actorId} />}
+    </>
+  );
+}
+
 function Cause({ step, process }: { step: Step; process: string }) {
   const { cause, causeKey } = step;
   return (
     <>
-      {causeOf(step)}{" "}
+      <Command step={step} />{" "}
       {causeKey &&
         (cause === "USER_TASK_COMPLETION" ? (
           <UserTaskLink taskKey={causeKey} process={process}>
@@ -225,7 +239,9 @@ export function ChangesPanel(props: PanelProps & { text: string }) {
   const origin = ({ frame, after }: Change) => (
     <>
       {frames[frame] && titleOf(frames[frame], model)}
-      <div class="quiet">{causeOf(after)}</div>
+      <div class="quiet">
+        <Command step={after} />
+      </div>
     </>
   );
   return (
