@@ -101,7 +101,7 @@ export function AuditLog() {
       <Failed error={found.error} />
       {found.isLoading && <Loading />}
       {rows && (
-        <section class="sheet">
+        <section class="sheet audit-log">
           <Table
             label="Audit log"
             rows={rows}

@@ -32,22 +32,24 @@ export function PersonName({ username, href, isPlain }: Props) {
   );
 }
 
-export const PersonNames = ({
+export function PersonNames({
   usernames,
   isPlain = false,
 }: {
   usernames: readonly string[];
   isPlain?: boolean;
-}) => (
-  <>
-    {[...new Set(usernames)].map((it, at) => (
-      <Fragment key={it}>
-        {at > 0 && ", "}
+}) {
+  const items = [...new Set(usernames)].map((it, at, all) => (
+    <Fragment key={it}>
+      {at > 0 && " "}
+      <span class="person-item">
         <PersonName username={it} isPlain={isPlain} />
-      </Fragment>
-    ))}
-  </>
-);
+        {at < all.length - 1 && ","}
+      </span>
+    </Fragment>
+  ));
+  return <>{items}</>;
+}
 
 export function LabelView({ label: { name, qualifier } }: { label: Label }) {
   if (qualifier === undefined) return <>{name}</>;

@@ -101,7 +101,7 @@ export function PersonPicker(props: Props) {
     (isEmpty && hasAuthentication && "No matching people.");
   const isExpanded = isOpen && options.length > 0;
   return (
-    <div class={`field person-picker ${onCommit ? "popup" : hasAuthentication ? "reserved" : ""}`}>
+    <div class={`person-picker ${onCommit ? "popup" : hasAuthentication ? "reserved" : ""}`}>
       <label class="field">
         {label}
         <input

@@ -55,8 +55,10 @@ export function Assignment({ task, me, onToggle, onAssigned, onFailed }: Assignm
           </>
         )}
         {task.isJob && ". A job-based user task cannot be claimed or reassigned."}
-        {canAssign && !isFree && task.assignee !== me && ". Unassign it to work on it."}
       </span>
+      {canAssign && !isFree && task.assignee !== me && (
+        <span class="quiet">Unassign it to work on it.</span>
+      )}
       {isAssigning && (
         <AssignDialog
           task={task}
