@@ -101,12 +101,12 @@ it("creates a user with a role and an authorization, and deletes the user", asyn
   await me.press("Add user");
   await me.type("Username", "kim.lee");
   await me.press("Add");
-  await button(me, "Remove kim.lee").waitFor();
+  await button(me, `Remove ${name} (kim.lee)`).waitFor();
   expect(await me.barriers()).toEqual([]);
   await server.granted("kim.lee", "USER_TASK:CLAIM");
   await server.granted("kim.lee", "operate");
 
-  await me.press("kim.lee");
+  await me.press(`${name} (kim.lee)`);
   await me.press("Delete");
   await me.press("Delete user");
   await me.type("Find users", "ADMI");

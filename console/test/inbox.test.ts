@@ -62,7 +62,7 @@ it("finds job-based tasks behind those of others, and records who completes one"
   expect(done).toMatchObject([{ state: "COMPLETED", completedBy: "cal" }]);
   await me.page.goto("/console/tasks?list=done&completedBy=cal");
   await me.press(/Sign.*job-mine/);
-  await me.page.locator("dt:text-is('Completed by') + dd:text-is('cal')").waitFor();
+  await me.page.locator("dt:text-is('Completed by') + dd :text-is('cal')").waitFor();
 });
 
 it("records who completed an unclaimed task, and not whom a listener denied", async () => {
@@ -93,7 +93,7 @@ it("records who completed an unclaimed task, and not whom a listener denied", as
   expect(await cal.page.getByRole("button", { name: "Claim" }).count()).toBe(0);
   await Promise.all([complete(cal), answer(false)]);
   expect(await taskOf(started)).toMatchObject({ completedBy: "cal", assignee: null });
-  await ada.page.locator("dt:text-is('Completed by') + dd:text-is('cal')").waitFor();
+  await ada.page.locator("dt:text-is('Completed by') + dd :text-is('cal')").waitFor();
   await has(ada, "note", "denied");
   await ada.press("Discard draft");
   await has(ada, "note", "allowed");
@@ -105,7 +105,8 @@ it("reassigns a task, unless its assignee has changed, and keeps the former one 
   const me = await as("admin", started.path);
   await me.press("Assign to…");
   await me.type("New assignee", "benn");
-  await me.sees('There is no user "benn".');
+  await me.key("Enter");
+  await me.sees('There is no user "benn" in tenant <default>.');
   await api("POST", `/user-tasks/${started.key}/assignment`, { assignee: "ada" });
   const ada = await as("ada", started.path);
   await ada.type("note", "late");

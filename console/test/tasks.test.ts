@@ -101,6 +101,15 @@ it("lets only one of two users claim a task", async () => {
   expect((await taskOf(key)).assignee).toBeNull();
 });
 
+it("assigns a task to any name without a confirmation", async () => {
+  const [me, key] = await openForm("ut-anybody", [field("textfield", "note")], "{}");
+  await me.press("Assign to…");
+  await me.type("New assignee", "anybody");
+  await me.key("Enter");
+  await me.sees("Assigned to anybody");
+  expect((await taskOf(key)).assignee).toBe("anybody");
+});
+
 it("keeps a draft when a name is entered, and records that name with the completion", async () => {
   const [me, key] = await openForm("ut-name", [field("textfield", "note")], "{}");
   await me.type("note", "typed");
