@@ -54,7 +54,7 @@ it("logs in, returns to the requested page, and logs out", async () => {
   await me.logIn("admin", PASSWORD);
   await me.page.getByRole("heading", { name: "Instances", exact: true }).waitFor();
   expect(me.page.url()).toBe(`${server.url}/console/instances?state=all`);
-  expect(await me.page.locator("header .user b").textContent()).toBe("admin");
+  await me.page.locator("header .user").getByText("Administrator (admin)").waitFor();
   expect(await places(me)).toEqual([
     "Instances",
     "Incidents",

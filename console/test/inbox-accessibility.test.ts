@@ -70,7 +70,7 @@ it("needs two keys from a task to its form, and leads through the list by keyboa
 
   await me.key("Escape");
   await me.key("c");
-  await me.sees("Assigned to admin");
+  await me.sees("Assigned to Administrator (admin)");
   await me.key("Control+Enter");
   await focuses(me, ".fjs-has-errors input");
   await me.page.keyboard.type("jack");

@@ -142,8 +142,9 @@ it("finds the step that set a wrong value among 200, and migrates to the correct
   await me.press("Replay");
   await me.sees("Step 203 of 203");
   await me.type("Find a variable or value", "-853");
+  await me.sees("worker w1, by Administrator (admin)");
   expect(await rows(me, "All changes")).toEqual([
-    "141 total -853 Add 137: completed Job completed: quote, worker w1, by admin",
+    "141 total -853 Add 137: completed Job completed: quote, worker w1, by Administrator (admin)",
   ]);
   await me.press("Go to step 141");
   expect(await rows(me, "Changes of this step")).toEqual(["total 147 -853"]);
@@ -200,7 +201,7 @@ it("replays thousands of steps, follows new ones, and shows what a task submitte
   });
   await me.sees("Instance: completed");
   await slider(me).fill(String(length + 1));
-  await me.sees("User task completed, by admin");
+  await me.sees("User task completed, by Administrator (admin)");
   await me.press("Show all");
   await me.page.getByRole("dialog").getByText(/aend"/).waitFor();
 }, 180_000);

@@ -131,7 +131,7 @@ const EVENTS: [string, (it: Started) => Promise<unknown>, sentence: RegExp][] = 
   [
     "completion",
     ({ key }) => api("POST", `/user-tasks/${key}/completion`, { variables: { note: "theirs" } }),
-    /admin completed this task at/,
+    /Administrator \(admin\) completed this task at/,
   ],
   [
     "cancellation",
