@@ -25,9 +25,11 @@ const FIRST = Number(process.env.SKEP_FORM_SEED ?? 1);
 const COUNT = process.env.SKEP_FORM_SEEDS;
 /** Seeds that have found defects. */
 const REGRESSIONS = [1003, 1048, 1050, 1071, 1075, 1110, 1154, 1175];
+/** The same, but found with the colleague's last change. */
+const CONFLICT_REGRESSIONS = [136, 141];
 const SEEDS = [
   ...Array.from({ length: Number(COUNT ?? 15) }, (_, it) => FIRST + it),
-  ...(COUNT ? [] : REGRESSIONS),
+  ...(COUNT ? [] : [...REGRESSIONS, ...CONFLICT_REGRESSIONS]),
 ];
 const ATTEMPTS_MAX = 8;
 

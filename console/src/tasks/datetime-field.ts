@@ -5,6 +5,7 @@
  */
 import { Datetime, type Form, type FormFields } from "@bpmn-io/form-js-viewer";
 import { zoneChanges } from "../zone.ts";
+import { afterPaint } from "./paint.ts";
 import { fromWall, toWall } from "./zoned-time.ts";
 
 /** The viewer's default, in minutes. */
@@ -45,11 +46,38 @@ function keepSkippedTime(field: ReturnType<typeof Datetime>, wall: string): void
   };
 }
 
+/**
+ * The viewer commits a typed time in an effect after its input has lost the focus. A tap that removes a row would come
+ * first, and the time would be shown but not stored. So that click waits.
+ */
+function commitBeforeRowRemoval(container: HTMLElement, signal: AbortSignal): void {
+  let commit: Promise<void> | undefined;
+  const onLeave = ({ target }: Event) => {
+    if (!(target instanceof Element && target.closest(".fjs-form-field-datetime"))) return;
+    const own = afterPaint()
+      .then(afterPaint)
+      .then(() => {
+        if (commit === own) commit = undefined;
+      });
+    commit = own;
+  };
+  const onClick = (event: Event) => {
+    const { target } = event;
+    const button = target instanceof Element && target.closest(".fjs-repeat-row-remove");
+    if (!commit || !(button instanceof HTMLElement)) return;
+    event.stopImmediatePropagation();
+    commit.then(() => button.click());
+  };
+  container.addEventListener("focusout", onLeave, { capture: true, signal });
+  container.addEventListener("click", onClick, { capture: true, signal });
+}
+
 export function registerDatetimeField(
   form: Form,
   container: HTMLElement,
   signal: AbortSignal,
 ): void {
+  commitBeforeRowRemoval(container, signal);
   /** The DOM IDs of the fields in which the user has typed or picked something. */
   const edited = new Set<string>();
   const onAction = (event: Event) => {
