@@ -164,7 +164,6 @@ function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: ()
         onRepair={canRepair ? repair : undefined}
         onMore={onMore}
       />
-      <InstanceWarnings page={page} />
       {mode !== "step" && <Waits page={page} model={model} />}
       <ConnectorNotices
         definition={page.instance.processDefinitionKey}
@@ -193,6 +192,7 @@ function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: ()
           )}
         </div>
       )}
+      <InstanceWarnings page={page} />
       <div class="columns">
         <History {...shared} />
         <Details {...shared} onMore={onMore} />
