@@ -84,9 +84,13 @@ fn each_instance_is_corrected_as_a_whole_or_not_at_all() {
     assert_eq!(operation["subjects"][0], subject);
     assert_eq!(summary(&server, &keys[0]), json!(["fixed", ["ship"], "2"]));
     assert_eq!(summary(&server, &keys[5]), json!(["fixed", ["wait"], "2"]));
-    for (index, reason) in
-        [(1, "no element 'unknown'"), (2, "moved on"), (3, "'total'"), (4, "to be active in"), (6, "migrated")]
-    {
+    for (index, reason) in [
+        (1, "no element 'unknown'"),
+        (2, "moved on"),
+        (3, "'total'"),
+        (4, "to be active in"),
+        (6, "migrated"),
+    ] {
         assert_eq!(summary(&server, &keys[index]), json!(["faulty", ["wait"], "1"]));
         let filter = json!({"filter": {"itemKey": keys[index]}});
         let (_, items) = server.http("POST /v2/batch-operation-items/search", &filter);
@@ -128,7 +132,9 @@ fn a_worker_or_a_listener_that_could_keep_an_old_value_rejects_the_item() {
     let held = create("held");
     let activation = json!({"type": "pay", "timeout": 60_000, "maxJobsToActivate": 1});
     assert_eq!(server.http("POST /v2/jobs/activation", &activation).0, 200);
-    for (key, reason) in [(held, "activated the job of 'pay'"), (create("guarded"), "updating listener")] {
+    for (key, reason) in
+        [(held, "activated the job of 'pay'"), (create("guarded"), "updating listener")]
+    {
         let (total, error) = correct(&key);
         assert!(total == "1" && error.contains(reason), "{total}: {error}");
     }

@@ -106,7 +106,11 @@ impl Scope {
     }
 
     /// Checks a permission on each of these process instances.
-    async fn require_on_instances(&self, permission: Permission, keys: BTreeSet<Key>) -> Result<()> {
+    async fn require_on_instances(
+        &self,
+        permission: Permission,
+        keys: BTreeSet<Key>,
+    ) -> Result<()> {
         let is_permitted = self.covers_instances(self.ids(permission), keys).await?;
         if is_permitted { Ok(()) } else { Err(forbidden(permission)) }
     }
