@@ -119,7 +119,7 @@ it("names a colleague in the open task, the history, the replay and the audit lo
   await client(TOM).request("POST", `/v2${path}/completion`, {});
   await admin.sees("Tom Clerk (tom) completed this task");
   await admin.page.goto(`/console/instances/${instance}`);
-  await admin.sees("completed by Tom Clerk (tom)");
+  await admin.sees("assigned to Tom Clerk (tom)");
   await admin.page.goto(`/console/instances/${instance}?replay=1`);
   await admin.sees("Instance created, by Alice Root (alice)");
   await admin.page.goto("/console/admin/audit-log?category=USER_TASKS");

@@ -48,8 +48,9 @@ export function notes(page: InstancePage): Map<string, Note> {
   const note = (key: string | null, text: string) =>
     key !== null && text !== "" && notes.set(key, { text });
   for (const it of page.userTasks.items) {
-    const text = it.state === "COMPLETED" ? "completed by" : "assigned to";
-    if (it.assignee) notes.set(it.elementInstanceKey, { text, username: it.assignee });
+    // Somebody else may have completed it.
+    if (it.assignee)
+      notes.set(it.elementInstanceKey, { text: "assigned to", username: it.assignee });
   }
   // Only the called decision counts, not those that it requires; after a retry, its newest evaluation.
   for (const it of page.decisions.items.toReversed()) {

@@ -6,10 +6,11 @@ import { parameter, sortBy } from "../api/parameters.ts";
 import type { BatchOperation } from "../api/types.ts";
 import { count } from "../format.ts";
 import { Csv } from "../parts/csv.tsx";
-import { enumOptions, FilterBar, SelectFilter, TextFilter } from "../parts/filter.tsx";
+import { enumOptions, FilterBar, SelectFilter } from "../parts/filter.tsx";
 import { PagedList } from "../parts/list.tsx";
 import { Time } from "../parts/small.tsx";
 import type { Column } from "../parts/table.tsx";
+import { PersonFilter } from "../people/filter.tsx";
 import { PersonName } from "../people/name.tsx";
 import { processedOf } from "./controls.tsx";
 import { FailedCount, OperationState } from "./result.tsx";
@@ -105,7 +106,7 @@ export function OperationList() {
       <FilterBar names={["type", "state", "actor"]}>
         <SelectFilter name="type" title="Type" options={enumOptions(TYPES)} />
         <SelectFilter name="state" title="State" options={enumOptions(STATES)} />
-        <TextFilter name="actor" title="Actor" size={16} />
+        <PersonFilter name="actor" title="Actor" />
       </FilterBar>
       <PagedList
         list={list}

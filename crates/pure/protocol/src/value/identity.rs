@@ -86,7 +86,7 @@ crate::records! {
         pub excludes_token_groups: bool = 22,
         /// In a command of a test server's reset: the last administrator may be removed.
         pub allows_no_administrator: bool = 23,
-        /// Of a profile: the person's tenants at the last login.
+        /// Of a profile: the tenants that only the claims of the last login gave.
         pub tenant_ids: Vec<String> = 24,
     }
 

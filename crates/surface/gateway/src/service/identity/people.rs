@@ -34,12 +34,15 @@ fn profile_change(principal: &Principal, directory: &Directory) -> Option<Payloa
     let login = claim("preferred_username").or(known.map(|it| it.description.as_str()));
     let login = login.filter(|it| !it.is_empty() && *it != principal.id);
     let name = claim("name").or(known.map(|it| it.name.as_str())).or(login);
+    // Stored memberships are resolved at each lookup, so that a change needs no login.
+    let stored = stored_tenants(&principal.id, directory);
     let tenants = Memberships::of(principal, directory);
+    let claimed = tenants.ids(EntityType::Tenant).filter(|it| !stored.contains(*it));
     let profile = IdentityRecord {
         key: known.map(|it| it.key).unwrap_or_default(),
         name: name.unwrap_or(&principal.id).to_owned(),
         description: login.unwrap_or_default().to_owned(),
-        tenant_ids: tenants.ids(EntityType::Tenant).map(str::to_owned).collect(),
+        tenant_ids: claimed.map(str::to_owned).collect(),
         ..IdentityRecord::entity(EntityType::Profile, &principal.id)
     };
     match known {
@@ -76,11 +79,9 @@ fn find<'a>(directory: &'a Directory, username: &str) -> Option<&'a IdentityReco
     user.or_else(|| directory.get(EntityType::Profile, username)).map(|it| &**it)
 }
 
-fn tenants_of(row: &IdentityRecord, directory: &Directory) -> BTreeSet<String> {
-    if row.entity_type() == EntityType::Profile {
-        return row.tenant_ids.iter().cloned().collect();
-    }
-    let principal = Principal { id: row.id.clone(), ..Principal::default() };
+/// The tenants that a username has without the claims of a token.
+fn stored_tenants(username: &str, directory: &Directory) -> BTreeSet<String> {
+    let principal = Principal { id: username.to_owned(), ..Principal::default() };
     Memberships::of(&principal, directory).ids(EntityType::Tenant).map(str::to_owned).collect()
 }
 
@@ -138,7 +139,13 @@ impl Scope {
         let Some(rights) = self.rights().filter(|_| self.gateway().policy().has_tenants) else {
             return true;
         };
-        let mut tenants = tenants_of(row, directory);
+        if tenant_id.is_none()
+            && self.principal().is_some_and(|it| !it.is_client && it.id == row.id)
+        {
+            return true;
+        }
+        let mut tenants = stored_tenants(&row.id, directory);
+        tenants.extend(row.tenant_ids.iter().cloned());
         tenants.retain(|it| tenant_id.is_none_or(|wanted| it == wanted));
         tenants.iter().any(|it| rights.has_tenant(it))
             || tenant_id.is_none()

@@ -31,7 +31,7 @@ impl Protected {
 }
 
 #[tokio::test]
-async fn a_name_is_visible_only_within_the_tenants_of_its_last_login() {
+async fn a_name_is_visible_only_within_the_tenants_of_its_person() {
     let node = broker().await;
     let api = Protected::start(node.clone()).await;
     let root = token("root", json!({}));
@@ -63,6 +63,17 @@ async fn a_name_is_visible_only_within_the_tenants_of_its_last_login() {
     assert_eq!(api.people("ann", json!({"text": "TC"})).await, ["Tom Clerk"]);
     assert_eq!(api.people("ann", json!({"tenantId": "south"})).await, [""; 0]);
     assert_eq!(api.people("sam", json!({"text": "tom"})).await, [""; 0], "sam assigns no tasks");
+
+    // A change of a membership needs no login.
+    let south = json!({"usernames": ["sub|2"]});
+    api.ok("PUT /tenants/north/users/sub%7C2", Value::Null).await;
+    assert_eq!(api.people("ann", south.clone()).await, ["Tom South"]);
+    for tenant in ["north", "south"] {
+        api.ok(&format!("DELETE /tenants/{tenant}/users/sub%7C2"), Value::Null).await;
+    }
+    assert_eq!(api.people("ann", south.clone()).await, [""; 0]);
+    assert_eq!(api.people("sam", south.clone()).await, [""; 0]);
+    assert_eq!(api.people("sub|2", south).await, ["Tom South"], "the own name needs no tenant");
 
     api.log_in(&node, "sub|1", json!({"name": "Tom Baker"})).await;
     assert_eq!(api.people("ann", json!({"text": "tom"})).await, ["Tom Baker"]);
