@@ -11,8 +11,8 @@ use skep_rest_model::console::{self as model, Corrections, ScopeVariables};
 use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::service::{Scope, validate};
+use crate::transport::http::modification::{migration, modification};
 use crate::transport::http::{Body, document};
-use crate::transport::rest::modification::{migration, modification};
 
 pub(super) async fn create(scope: Scope, Body(request): Body<Corrections>) -> Result<Json> {
     let corrections: Vec<_> =

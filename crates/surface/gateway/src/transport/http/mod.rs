@@ -5,6 +5,7 @@ pub(crate) mod boxed_handler;
 pub(crate) mod caveats;
 mod extract;
 pub(crate) mod login;
+pub(crate) mod modification;
 pub(crate) mod openapi;
 pub(crate) mod problem;
 pub(crate) mod route;

@@ -14,13 +14,13 @@ use skep_view::entity;
 
 use super::incidents::variables;
 use super::job_records::job_update;
-use super::modification::migration;
 use super::search::search;
 use crate::error::Result;
 use crate::json::Json;
 use crate::service::command::{activation, source};
 use crate::service::query::batch_operations::FIELDS;
 use crate::service::{Operation as Op, Scope, query};
+use crate::transport::http::modification::migration;
 use crate::transport::http::{
     BatchKey, Body, OptionalBody, PathKey, Query, Route, Schema, Searchable, scoped,
 };

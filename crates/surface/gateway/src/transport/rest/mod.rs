@@ -33,7 +33,7 @@ mod job_list;
 mod job_records;
 mod jobs;
 mod messages;
-pub(super) mod modification;
+mod modification;
 mod process_definitions;
 mod resources;
 mod search;
