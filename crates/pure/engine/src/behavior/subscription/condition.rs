@@ -84,6 +84,14 @@ impl Context<'_> {
         }
     }
 
+    /// Deletes the subscriptions of an element instance, and of all elements inside it.
+    pub(crate) fn close_conditions_inside(&mut self, scope_key: Key) {
+        for (key, record) in self.state.conditions_inside(scope_key, &|_| true) {
+            let intent = ConditionalSubscriptionIntent::Deleted;
+            self.event(key, Payload::ConditionalSubscription(intent, record));
+        }
+    }
+
     /// Notes a variable of an update. [`Self::variables_updated`] follows when all of them are written.
     #[inline]
     pub(crate) fn variable_changed(&mut self, scope_key: Key, name: &str, created: bool) {

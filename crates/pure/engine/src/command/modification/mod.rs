@@ -46,6 +46,10 @@ pub(super) fn modify(
     for ((scope_key, flow_id), count) in &plan.tokens {
         delete_tokens(context, *scope_key, flow_id, *count);
     }
+    // The variables of the activations must not trigger an event of what is about to end.
+    for end in &plan.ends {
+        context.close_conditions_inside(*end);
+    }
     context.outcome.records.reserve(plan.begins.len() * RECORDS_PER_ACTIVATION + 1);
     for begin in &plan.begins {
         begin_planned(context, key, begin, &plan);
