@@ -80,7 +80,7 @@ export function instanceAssert(run: Run, instance: Instance, timeout: number): I
       isCompleted: () => chain(["--completed"]),
       hasActiveElements: (...ids) => chain(repeat("--active", ids)),
       hasCompletedElements: (...ids) => chain(repeat("--passed", ids)),
-      hasVariables: (variables) => chain(["--variables=-"], encode(variables)),
+      hasVariables: (variables) => chain(["--variables=-"], encode(variables, true)),
       hasIncident: () => chain(["--incident"]),
       hasNoIncident: () => chain(["--no-incident"]),
       async hasOpenUserTask(id) {

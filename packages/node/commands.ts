@@ -17,14 +17,21 @@ export const UNMET = 8;
 /** Process variables, as `JSON.stringify` writes them. */
 export type Variables = object;
 
-export function encode(variables: Variables): string {
+/** JSON would turn NaN into null and drop `undefined`. With `isExact`, a dropped member is an error too. */
+export function encode(variables: Variables, isExact = false): string {
   // Unlike `instanceof`, this also works across Jest's contexts.
   if (Object.prototype.toString.call(variables) !== "[object Object]") {
     throw new TypeError(
       `variables is an object, such as { paid: true }, not ${inspect(variables)}`,
     );
   }
-  return JSON.stringify(variables);
+  return JSON.stringify(variables, (name, value: unknown) => {
+    const isDropped = ["undefined", "function", "symbol"].includes(typeof value);
+    if (typeof value === "number" ? !Number.isFinite(value) : isExact && isDropped) {
+      throw new TypeError(`"${name}" is ${inspect(value)}, which JSON does not have`);
+    }
+    return value;
+  });
 }
 
 /** `skep test` for one server. It inherits no variable, so none can redirect it. */

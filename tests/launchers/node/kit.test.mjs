@@ -46,6 +46,8 @@ test("wrong arguments are rejected", async () => {
     () => skep.assertThat("reminder", { timeout: "5s" }),
     () => skep.assertThat("reminder").hasActiveElements(),
     () => skep.assertThat("reminder").hasActiveElements(["wait"]),
+    () => skep.assertThat("reminder").hasVariables({ a: 1, sent: undefined }),
+    () => skep.assertThat("reminder").hasVariables({ a: [Number.NaN] }),
     () => skep.mockJob("remind").thenComplete(new Map([["a", 1]])),
   ]) {
     await assert.rejects(async () => call(), TypeError);

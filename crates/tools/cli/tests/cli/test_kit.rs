@@ -108,3 +108,40 @@ fn coverage_adds_up_the_tests_of_one_model() {
     );
     assert_eq!(server.exit_code(&["test", "coverage", "records"]), 4);
 }
+
+#[test]
+fn neither_one_iteration_nor_a_held_job_satisfies_an_assertion() {
+    let server = Server::start(&["--in-memory", "--virtual-time"]);
+    let each = r#"<multiInstanceLoopCharacteristics><extensionElements>
+        <z:loopCharacteristics inputCollection="=[1, 2]"/></extensionElements></multiInstanceLoopCharacteristics></serviceTask>"#;
+    server.deploy(
+        "each",
+        &(task("start", "pick").replace("</serviceTask>", each) + &task("pick", "ship")),
+    );
+    let key = server.create(&["each"]);
+    let activation =
+        json!({"type": "pick", "worker": "w", "timeout": 60_000, "maxJobsToActivate": 2});
+    let (_, activated) = server.http("POST /v2/jobs/activation", &activation);
+    let complete = |index: usize| {
+        server.json(&["complete", "job", activated["jobs"][index]["jobKey"].as_str().unwrap()])
+    };
+
+    complete(0);
+    let (_, error) = unmet(&server, &[&key, "--passed", "pick", "--no-incident"]);
+    assert!(error.contains("completed element 'pick'"), "{error}");
+    assert!(error.contains(r#"the worker "w" holds a job of type "pick""#), "{error}");
+    complete(1);
+    server.json(&["test", "await", &key, "--passed", "pick", "--no-incident"]);
+}
+
+#[test]
+fn a_compensation_boundary_event_is_covered_by_its_handler() {
+    let server = Server::start(&["--in-memory", "--virtual-time"]);
+    let model =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../../examples/modeling/compensation.bpmn");
+    server.json(&["deploy", model]);
+    let _reserve = Mock::start(&server, &["job", "reserve"]);
+    server.json(&["test", "await", &server.create(&["compensation"]), "--active", "release"]);
+    server.text(&["test", "record", "records"]);
+    assert_eq!(server.json(&["test", "coverage", "records"])[0]["elements"]["undo"], true);
+}

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use skep_bpmn::model::{ElementKind, Process};
+use skep_bpmn::model::{ElementKind, EventDefinition, Process};
 use skep_client::Client;
 use skep_rest_model::instances::SequenceFlow;
 use skep_rest_model::search::{ElementInstance, ProcessDefinition};
@@ -107,7 +107,19 @@ fn write(folder: &Path, record: &[Coverage]) -> std::io::Result<()> {
 
 impl Coverage {
     fn of(process: &Process, passed: &BTreeSet<String>) -> Self {
-        let elements = process.elements.iter().filter(|it| it.scope.is_some());
+        let elements = process.elements.iter().filter(|it| it.scope.is_some()).map(|element| {
+            // The engine enters no compensation boundary event: it starts the handler directly.
+            let handler = match &element.kind {
+                ElementKind::BoundaryEvent(it)
+                    if matches!(it.definition, EventDefinition::Compensation { .. }) =>
+                {
+                    process.element(it.attached_to).compensation_handler
+                }
+                _ => None,
+            };
+            let id = &handler.map_or(element, |it| process.element(it)).id;
+            (element.id.to_string(), passed.contains(&**id))
+        });
         let flows = process.flows.iter().map(|flow| {
             // The engine takes no flow out of an event-based gateway: the event occurs directly.
             let is_after_event_gateway =
@@ -118,7 +130,7 @@ impl Coverage {
         });
         Self {
             process_id: process.id.to_string(),
-            elements: elements.map(|it| (it.id.to_string(), passed.contains(&*it.id))).collect(),
+            elements: elements.collect(),
             flows: flows.collect(),
         }
     }

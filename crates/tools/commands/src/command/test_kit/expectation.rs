@@ -17,7 +17,7 @@ use crate::connection::RestArgs;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::limits::{AWAIT_IDLE_TIMEOUT, AWAIT_POLL_INTERVAL};
-use crate::output::{Format, note};
+use crate::output::Format;
 use crate::search::{Found, search_history};
 use crate::{duration, variables};
 
@@ -47,7 +47,7 @@ pub(crate) struct AwaitArgs {
     #[arg(long, value_name = "ELEMENT_ID", group = "conditions")]
     active: Vec<String>,
 
-    /// This element has completed; repeatable
+    /// This element has completed, with all its iterations; repeatable
     #[arg(long, value_name = "ELEMENT_ID", group = "conditions")]
     passed: Vec<String>,
 
@@ -93,9 +93,7 @@ impl AwaitArgs {
         let deadline = Instant::now() + self.timeout;
         let (instance, message) = loop {
             let is_last = Instant::now() >= deadline;
-            if self.no_incident {
-                self.await_idle()?;
-            }
+            let is_idle = !self.no_incident || self.await_idle()?;
             match self.find(&client, cx).await? {
                 Some(json) => {
                     let instance: ProcessInstance = typed(&json)?;
@@ -103,6 +101,10 @@ impl AwaitArgs {
                         Check { client: &client, instance: &instance, unmet: Vec::new() };
                     let task = self.check(&mut check, &expected, cx).await?;
                     let key = instance.process_instance_key;
+                    if check.unmet.is_empty() && !is_idle && instance.end_date.is_none() {
+                        let busy = "may still get an incident, because job workers are busy";
+                        check.unmet.push(busy.to_owned());
+                    }
                     if check.unmet.is_empty() {
                         return met(key, task, cx.format);
                     }
@@ -120,7 +122,7 @@ impl AwaitArgs {
                     return Err(Failure::guided(
                         8,
                         message,
-                        "Pass an instance key or a process ID.",
+                        "Check the key or the process ID, and that the process is deployed and started.",
                     ));
                 }
                 None => {}
@@ -145,13 +147,12 @@ impl AwaitArgs {
         }
     }
 
-    /// An advance by nothing returns when the engine and the job workers are idle.
-    fn await_idle(&self) -> Result<(), Failure> {
+    /// Waits for the engine and the job workers, with an advance by nothing. Returns whether they became idle.
+    fn await_idle(&self) -> Result<bool, Failure> {
         let management = self.management.client(AWAIT_IDLE_TIMEOUT, usual_advice)?;
         let request = json!({"offsetMilli": 0});
         let clock = management.send("POST", "/actuator/clock/add", Some(&request))?;
-        typed::<Clock>(&clock)?.warnings.iter().for_each(|it| note!("warning: {it}"));
-        Ok(())
+        typed::<Clock>(&clock).map(|it| it.warnings.is_empty())
     }
 
     async fn find(&self, client: &Client, cx: &Context) -> Result<Option<Value>, Failure> {
@@ -189,6 +190,9 @@ impl AwaitArgs {
         if self.incident || self.no_incident {
             check.incidents(self.incident).await?;
         }
+        if self.no_incident && check.instance.end_date.is_none() {
+            check.idle_workers().await?;
+        }
         match &self.user_task {
             Some(element_id) => check.user_task(element_id).await,
             None => Ok(None),
@@ -218,11 +222,16 @@ impl Check<'_> {
         if ids.is_empty() {
             return Ok(());
         }
-        let filter =
-            json!({"processInstanceKey": self.key(), "state": state, "elementId": {"$in": ids}});
+        let filter = json!({"processInstanceKey": self.key(), "elementId": {"$in": ids}});
         let found = self.search("element-instances", filter, usize::MAX).await?;
         let rows = found.rows::<ElementInstance>()?;
-        let present: BTreeSet<&str> = rows.iter().map(|it| &*it.element_id).collect();
+        // The iterations of a multi-instance activity have its ID, but only its body stands for it.
+        let is_body = |it: &ElementInstance| it.r#type == "MULTI_INSTANCE_BODY";
+        let looped: BTreeSet<&str> =
+            rows.iter().filter(|it| is_body(it)).map(|it| &*it.element_id).collect();
+        let whole = rows.iter().filter(|it| is_body(it) || !looped.contains(&*it.element_id));
+        let present: BTreeSet<&str> =
+            whole.filter(|it| it.state == state).map(|it| &*it.element_id).collect();
         let missing = ids.iter().filter(|id| !present.contains(id.as_str()));
         let state = state.to_lowercase();
         self.unmet.extend(missing.map(|id| format!("should have the {state} element '{id}'")));
@@ -263,6 +272,18 @@ impl Check<'_> {
                 None => "should have no incident, but a called instance has one".to_owned(),
             },
         );
+        Ok(())
+    }
+
+    /// The clock gives up on a job that a worker holds, but that job may still fail.
+    async fn idle_workers(&mut self) -> Result<(), Failure> {
+        let filter = json!({"deadline": {"$exists": true}, "endTime": {"$exists": false}});
+        if let Some(job) = self.search("jobs", filter, 1).await?.items.pop() {
+            let [job_type, worker] = ["type", "worker"].map(|it| &job[it]);
+            self.unmet.push(format!(
+                "may still get an incident, because the worker {worker} holds a job of type {job_type}"
+            ));
+        }
         Ok(())
     }
 
