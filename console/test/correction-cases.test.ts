@@ -198,6 +198,16 @@ it("changes nothing if a job is activated between the check and the write", asyn
   expect(await apply("exclude")).toMatch("not changed, because a worker has activated");
 });
 
+it("needs a choice for a job that has timed out, because its worker can still complete it", async () => {
+  await faulty("late", [task("charge", "Charge", "late")]);
+  const request = { type: "late", timeout: 1, maxJobsToActivate: 1 };
+  await client().text("POST", "/v2/jobs/activation", request);
+  await expect
+    .poll(() => client().search("jobs", { type: "late", state: "TIMED_OUT" }), { timeout: 30_000 })
+    .toHaveLength(1);
+  expect((await only("late")).plans.exclude).toMatch("is at a worker with the old total");
+});
+
 it("changes nothing if a side branch has run to its end since the preview", async () => {
   const hold = userTask("review", "Review");
   hold.xml +=

@@ -10,16 +10,12 @@ import type { Precondition } from "./precondition.ts";
 /** New steps that are read. An instance with more counts as changed. */
 const NEW_STEPS_MAX = 100;
 
-/** Returns why the plan must not be sent, if it must not. */
-export async function preflight(plan: Plan): Promise<string | undefined> {
-  let hasChanged = false;
+export async function isStale(plan: Plan): Promise<boolean> {
   for (const it of plan.preconditions) {
     const { steps, hasMore } = await stepsSince(it);
-    // The engine rejects it, and so records the outcome with the operation.
-    if (steps.some((step) => endsActive(step, it))) return undefined;
-    hasChanged ||= hasMore || !steps.every((step) => isCompared(step, it));
+    if (hasMore || !steps.every((step) => isCompared(step, it))) return true;
   }
-  return hasChanged ? "it has changed since the preview" : undefined;
+  return false;
 }
 
 async function stepsSince({ processInstanceKey, steps: from }: Precondition) {
@@ -31,10 +27,6 @@ async function stepsSince({ processInstanceKey, steps: from }: Precondition) {
   const hasMore = page.hasMoreTotalItems === true || page.totalItems > from + items.length;
   return { steps: items, hasMore };
 }
-
-const endsActive = ({ type, elementInstanceKey }: Step, { active }: Precondition): boolean =>
-  (type === "ELEMENT_COMPLETED" || type === "ELEMENT_TERMINATED") &&
-  active.includes(elementInstanceKey ?? "");
 
 /** Whether a step changes nothing but a variable that the engine compares. */
 const isCompared = ({ type, scopeKey, name }: Step, { expected }: Precondition): boolean =>

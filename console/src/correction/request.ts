@@ -64,6 +64,9 @@ function modificationOf(rerun: Rerun, writes: readonly Write[]): string {
   ]);
 }
 
+/** The same item, which the engine rejects. */
+export const asStale = (item: string): string => `{"isStale":true,${item.slice(1)}`;
+
 export const bodyOf = (items: readonly string[]): string => `{"corrections":[${items}]}`;
 
 /** Splits items into requests, in order. An item above the size limit gets a request of its own. */

@@ -5,8 +5,8 @@ import { type Correction, keyOf, withoutKeys } from "./examine.ts";
 import type { Fix } from "./fix.ts";
 import type { Plan } from "./plan.ts";
 import { forEach } from "./pool.ts";
-import { preflight } from "./preflight.ts";
-import { bodyOf, itemOf, split } from "./request.ts";
+import { isStale } from "./preflight.ts";
+import { asStale, bodyOf, itemOf, split } from "./request.ts";
 
 export interface Planned {
   correction: Correction;
@@ -37,15 +37,17 @@ export async function* submit(
     return { ...it, key, item: itemOf(key, it.plan, fix.target.key) };
   });
   for (const request of split(items)) {
-    const stale = new Set<string>();
-    await forEach(request, stop, async ({ key, plan }) => {
-      const reason = await preflight(plan).catch(unchecked);
-      if (reason === undefined) return;
-      stale.add(key);
-      report(key, `not changed, because ${reason}`);
+    const unreadable = new Set<string>();
+    await forEach(request, stop, async (it) => {
+      try {
+        if (await isStale(it.plan)) it.item = asStale(it.item);
+      } catch (error) {
+        report(it.key, `not changed, because ${unchecked(error)}`);
+        unreadable.add(it.key);
+      }
     });
     if (stop.aborted) return;
-    const valid = request.filter((it) => !stale.has(it.key));
+    const valid = request.filter((it) => !unreadable.has(it.key));
     if (valid.length === 0) continue;
     let created: CreatedBatchOperation;
     try {

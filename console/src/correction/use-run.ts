@@ -21,6 +21,12 @@ export function useRun(fix: Fix, first: Candidates, onExamined: (all: Correction
   const closed = useRef(new AbortController());
   const stopped = useRef(new AbortController());
   useEffect(() => () => closed.current.abort(), []);
+  useEffect(() => {
+    if (!isSending) return;
+    const confirmLeaving = (event: Event) => event.preventDefault();
+    addEventListener("beforeunload", confirmLeaving);
+    return () => removeEventListener("beforeunload", confirmLeaving);
+  }, [isSending]);
   const report: Report = (key, problem) => setResults((it) => new Map(it).set(key, problem));
 
   const correct = useMutation({

@@ -1,5 +1,5 @@
 /** The steps that have met a differing value, and whose reaction to the fixed one cannot be computed. */
-import { findFirst } from "../api/paging.ts";
+import { findAll } from "../api/paging.ts";
 import type { Runs } from "./runs.ts";
 import { type Assignment, chainOf, mentions } from "./scopes.ts";
 import type { Transition, Visit } from "./trace.ts";
@@ -117,8 +117,8 @@ export class Uses {
   }
 }
 
-/** Whether a worker has activated the element's job. */
+/** Whether a worker has activated the element's job. After a timeout, it can still complete it. */
 async function isHeld(elementInstanceKey: string): Promise<boolean> {
-  const filter = { elementInstanceKey, deadline: { $exists: true }, endTime: { $exists: false } };
-  return (await findFirst("jobs", { filter }, 1)).items.length > 0;
+  const open = await findAll("jobs", { elementInstanceKey, endTime: { $exists: false } });
+  return open.some((it) => it.deadline !== null || it.state === "TIMED_OUT");
 }

@@ -2,7 +2,7 @@
 import type { BatchItem } from "../api/types.ts";
 
 const STALE =
-  /^Expected process instance '(\d+)' to be as it was examined, but (?:it (has ended|has moved on|has been migrated)|these variables have changed: (.+)|(a worker has activated .+))$/s;
+  /^Expected process instance '(\d+)' to be as it was examined, but (?:it (has ended|has moved on|has been migrated|has changed)|these variables have changed: (.+)|(a worker has activated .+))$/s;
 
 /** Why the engine has rejected an item. It continues "not changed, because". */
 export function rejectionOf({

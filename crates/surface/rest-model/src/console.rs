@@ -21,6 +21,9 @@ requests! {
         pub process_instance_key: Key,
         /// All migrations are applied first, then all writes, then all modifications.
         pub instances: Vec<CorrectedInstance>,
+        /// The history shows a change since the plan was made. The item fails, so the operation has its outcome.
+        #[serde(default)]
+        pub is_stale: bool,
     }
 
     pub struct CorrectedInstance {

@@ -40,6 +40,9 @@ pub(super) fn apply(
     correction: &Correction,
 ) -> Result<(), String> {
     correction.instances.iter().try_for_each(|it| check(&context.state, it))?;
+    if correction.is_stale {
+        return Err(format!("{} it has changed", unchanged(correction.process_instance_key)));
+    }
     for command in commands(&correction.instances) {
         let entry = ItemEntry::begin(context, operation, &command);
         process_item(context, &command).map_or(Ok(()), Err)?;
@@ -51,9 +54,13 @@ pub(super) fn apply(
     Ok(())
 }
 
+fn unchanged(key: Key) -> String {
+    format!("Expected process instance '{key}' to be as it was examined, but")
+}
+
 fn check(state: &State, expected: &CorrectedInstance) -> Result<(), String> {
     let key = expected.process_instance_key;
-    let unchanged = format!("Expected process instance '{key}' to be as it was examined, but");
+    let unchanged = unchanged(key);
     let Some(instance) = state.process_instance(key) else {
         return Err(format!("{unchanged} it has ended"));
     };

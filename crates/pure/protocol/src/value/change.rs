@@ -215,6 +215,8 @@ crate::records! {
         pub process_instance_key: Key = 1,
         /// The process instances that it depends on or changes.
         pub instances: Vec<CorrectedInstance> = 2,
+        /// The sender has seen a change that the expected state does not cover, so the item fails.
+        pub is_stale: bool = 3,
     }
 
     /// The state in which a correction expects a process instance, and its changes.

@@ -43,6 +43,7 @@ fn correction(request: model::Correction) -> Result<Correction> {
     Ok(Correction {
         process_instance_key: validate::key(request.process_instance_key.0),
         instances,
+        is_stale: request.is_stale,
     })
 }
 
