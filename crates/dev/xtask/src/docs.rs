@@ -4,15 +4,12 @@ mod adr_index;
 mod constants;
 mod limits_page;
 mod links;
-mod markdown;
-mod shipped;
 mod site;
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
+use crate::manual::{Repository, markdown};
 use crate::nightly::{record, table};
-use crate::package::files;
 use crate::shell::{self, Outcome};
 use crate::workspace;
 
@@ -28,42 +25,6 @@ pub(crate) struct Options {
     /// Regenerate the limits page, the ADR index and the nightly results, then check; needs no mdBook
     #[arg(long)]
     fix: bool,
-}
-
-/// The files of the repository, by their path below its root.
-struct Repository(BTreeMap<String, Vec<u8>>);
-
-impl Repository {
-    fn read(root: &Path) -> Result<Self, String> {
-        let read = |path: std::path::PathBuf| match std::fs::read(root.join(&path)) {
-            Ok(bytes) => Ok((path.to_string_lossy().into_owned(), bytes)),
-            Err(error) => Err(format!("cannot read {}: {error}", path.display())),
-        };
-        workspace::files(root)?.into_iter().map(read).collect::<Result<_, _>>().map(Self)
-    }
-
-    fn text(&self, path: &str) -> Option<&str> {
-        std::str::from_utf8(self.0.get(path)?).ok()
-    }
-
-    /// Path and content of every text file.
-    fn texts(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.0.keys().filter_map(|path| Some((path.as_str(), self.text(path)?)))
-    }
-
-    /// The files at any depth below a folder.
-    fn below(&self, folder: &str) -> Vec<&str> {
-        let prefix = format!("{folder}/");
-        let paths = self.0.range(prefix.clone()..).map(|(path, _)| path.as_str());
-        paths.take_while(|path| path.starts_with(&prefix)).collect()
-    }
-
-    #[cfg(test)]
-    fn of(files: &[(&str, &str)]) -> Self {
-        Self(
-            files.iter().map(|(path, text)| ((*path).to_owned(), text.as_bytes().into())).collect(),
-        )
-    }
 }
 
 /// Checks the manual, and builds the site unless the options say otherwise.
@@ -88,16 +49,6 @@ pub(crate) fn run(options: &Options) -> Outcome {
         return Ok(());
     }
     site::build(&repository, &workspace::target()?.join("manual"))
-}
-
-/// Writes the manual, with the examples and models that it refers to, into a package's folder.
-pub(crate) fn ship(root: &Path, folder: &Path) -> Outcome {
-    let shipped = shipped::files(&Repository::read(root)?);
-    shipped.0.iter().try_for_each(|(path, content)| {
-        // The copy has the mode of the original.
-        files::copy(&root.join(path), &folder.join(path))?;
-        write(&folder.join(path), content)
-    })
 }
 
 fn excess_words(repository: &Repository) -> Option<String> {
@@ -144,6 +95,13 @@ fn write(path: &Path, content: &[u8]) -> Outcome {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_shipped_manual_has_no_dead_link() {
+        let shipped = crate::manual::shipped::files(&Repository::read(&workspace::root()).unwrap());
+        assert!(shipped.text("docs/tutorial.md").is_some());
+        assert_eq!(links::broken(&shipped), [""; 0]);
+    }
 
     #[test]
     fn the_manual_has_no_broken_link_and_no_stale_page() {

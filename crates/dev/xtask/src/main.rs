@@ -28,6 +28,7 @@ mod kube_test;
 mod launcher_test;
 mod library_test;
 mod lint;
+mod manual;
 mod monitoring;
 mod nightly;
 mod notices;

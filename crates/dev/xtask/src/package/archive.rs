@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use super::{Contents, files};
-use crate::{docs, shell};
+use crate::{manual, shell};
 
 /// Writes `skep-VERSION-MACHINE.tar.gz`.
 pub(crate) fn make(contents: &Contents) -> Result<PathBuf, String> {
@@ -15,7 +15,7 @@ pub(crate) fn make(contents: &Contents) -> Result<PathBuf, String> {
         files::copy(&work.join(path), &folder.join(path))?;
     }
     files::copy(&work.join("man"), &folder.join("man/man1"))?;
-    docs::ship(root, &folder)?;
+    manual::ship(root, &folder)?;
     let tar = dist.join(format!("{name}.tar"));
     shell::run(contents.tar(0).arg("-cf").arg(&tar).arg("-C").arg(work).arg(&name))?;
     shell::run(Command::new("gzip").arg("-n").arg(&tar))?;

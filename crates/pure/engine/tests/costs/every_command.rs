@@ -24,6 +24,8 @@ const UNUSED: &[&str] = &[
     "AUTHORIZATION REMOVE_ENTITY",
     "MAPPING_RULE ADD_ENTITY",
     "MAPPING_RULE REMOVE_ENTITY",
+    "PROFILE ADD_ENTITY",
+    "PROFILE REMOVE_ENTITY",
     "USER ADD_ENTITY",
     "USER REMOVE_ENTITY",
 ];
@@ -123,7 +125,7 @@ fn administer(world: &mut World, argument: usize) {
         set_up(world, intent, "admin", 1);
     }
     set_up(world, IdentitySetupIntent::Initialize, "configured", argument);
-    for kind in [User, Group, Role, Tenant, MappingRule, Authorization] {
+    for kind in [User, Group, Role, Tenant, MappingRule, Authorization, EntityType::Profile] {
         let mut row = entity(kind, "new");
         send(world, Payload::of_identity(Create, row.clone()));
         let created = world.logs().flatten().filter_map(|it| it.payload.identity()).last();

@@ -57,7 +57,8 @@ fn recommended() -> Vec<Recommended> {
 
 /// `command` with sample values for the shell's arithmetic and for the variables of the disaster recovery drill.
 fn expanded(command: &str) -> String {
-    let mut command = command.replace("$PEERS", "0=127.0.0.1:1").replace(" $n ", " 0 ");
+    let mut command =
+        command.replace("$PEERS", "0=127.0.0.1:1").replace(" $n ", " 0 ").replace("$task", "1");
     while let Some((before, rest)) = command.split_once("$((")
         && let Some((_, after)) = rest.split_once("))")
     {

@@ -352,7 +352,7 @@ fn items_that_had_no_turn_are_cancelled_with_their_operation() {
         [json!({
             "key": operation, "operation_type": 1, "state": "CANCELED", "started_ms": 1_000, "ended_ms": 4_000,
             "total": 3, "failed": 1, "waiting": 1,
-            "actor_id": "", "actor_is_client": false,
+            "actor_id": "", "actor_is_client": false, "is_correction": false, "subjects": "[]",
         })]
     );
 }

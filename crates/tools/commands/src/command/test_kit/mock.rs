@@ -20,14 +20,12 @@ pub(super) const STUB_RESOURCE: &str = "skep-mock.bpmn";
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
 It prints one line when it is ready, and ends when the server does. It takes the jobs of all tenants
-of the caller.
-
-Examples:
-  skep test mock job payment --variables '{\"paid\": true}' &
-  skep test mock job payment --throw CARD_DECLINED &
-  skep test mock process shipping --fail 'no carrier' &")]
+of the caller.")]
 pub(crate) enum MockCommand {
     /// Answer every job of a type
+    #[command(after_help = "Examples:
+  skep test mock job payment --variables '{\"paid\": true}' &
+  skep test mock job payment --throw CARD_DECLINED &")]
     Job {
         /// Job type
         #[arg(value_name = "TYPE")]
@@ -37,6 +35,8 @@ pub(crate) enum MockCommand {
         outcome: OutcomeArgs,
     },
     /// Deploy a stub as the latest version of a called process, and end each of its instances
+    #[command(after_help = "Example:
+  skep test mock process shipping --fail 'no carrier' &")]
     Process {
         /// Process ID
         #[arg(value_name = "PROCESS_ID")]

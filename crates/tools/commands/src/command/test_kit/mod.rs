@@ -19,6 +19,10 @@ pub(crate) enum TestCommand {
     #[command(subcommand)]
     Mock(mock::MockCommand),
     /// Print the process instances as `skep show` does, those with incidents first
+    #[command(after_help = "Run it after a failed test, before the purge.
+
+Example:
+  skep test report")]
     Report(RestArgs),
     /// Record the elements and flows that the instances on the server have passed
     Record(coverage::RecordArgs),

@@ -42,6 +42,7 @@ async fn a_name_is_visible_only_within_the_tenants_of_its_person() {
             assert_eq!(api.by(&root, &endpoint, Value::Null).await.0, 204);
         }
     }
+    api.create("user", "ann").await;
     let grant = json!({
         "ownerId": "ann",
         "ownerType": "USER",

@@ -11,7 +11,7 @@ fn is_shipped(path: &str) -> bool {
 }
 
 /// The shipped files.
-pub(super) fn files(repository: &Repository) -> Repository {
+pub(crate) fn files(repository: &Repository) -> Repository {
     let shipped = repository.0.iter().filter(|(path, _)| is_shipped(path));
     let content = |(path, bytes): (&String, &Vec<u8>)| {
         let page = repository.text(path).filter(|_| path.ends_with(".md"));
@@ -36,18 +36,10 @@ fn unlinked(path: &str, page: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::docs::links;
 
     #[test]
     fn a_link_into_the_source_becomes_its_label() {
         let page = "[`a`](../crates/a.rs), [b](b.md#c), [up](../README.md) and [d](../console).";
         assert_eq!(unlinked("docs/a.md", page), "`a`, [b](b.md#c), [up](../README.md) and d.");
-    }
-
-    #[test]
-    fn the_shipped_manual_has_no_dead_link() {
-        let shipped = files(&Repository::read(&crate::workspace::root()).unwrap());
-        assert!(shipped.text("docs/tutorial.md").is_some());
-        assert_eq!(links::broken(&shipped), [""; 0]);
     }
 }

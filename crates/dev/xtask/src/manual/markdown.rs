@@ -6,16 +6,16 @@ use std::ops::Range;
 use pulldown_cmark::{Event, LinkType, Options, Parser, Tag, TagEnd};
 
 /// A link or an image whose destination is in the repository.
-pub(super) struct Link {
+pub(crate) struct Link {
     /// The destination as written.
-    pub(super) destination: String,
+    pub(crate) destination: String,
     /// The bytes of the whole link in its page.
-    pub(super) span: Range<usize>,
+    pub(crate) span: Range<usize>,
 }
 
 impl Link {
     /// The destination's path below the root, or `None` if it leaves the repository.
-    pub(super) fn target(&self, page: &str) -> Option<String> {
+    pub(crate) fn target(&self, page: &str) -> Option<String> {
         let path = self.destination.split('#').next().unwrap_or_default();
         if path.is_empty() {
             return Some(page.to_owned());
@@ -35,7 +35,7 @@ impl Link {
         Some(parts.join("/"))
     }
 
-    pub(super) fn anchor(&self) -> Option<&str> {
+    pub(crate) fn anchor(&self) -> Option<&str> {
         self.destination.split_once('#').map(|(_, anchor)| anchor)
     }
 }
@@ -45,7 +45,7 @@ fn parser(text: &str) -> Parser<'_> {
 }
 
 /// The page's links and images, without those to external addresses.
-pub(super) fn links(text: &str) -> Vec<Link> {
+pub(crate) fn links(text: &str) -> Vec<Link> {
     let link = |(event, span)| match event {
         Event::Start(
             Tag::Link { link_type, dest_url, .. } | Tag::Image { link_type, dest_url, .. },
@@ -58,7 +58,7 @@ pub(super) fn links(text: &str) -> Vec<Link> {
 }
 
 /// The anchors of the page's headings. A repeated heading gets `-1`, `-2` and so on.
-pub(super) fn anchors(text: &str) -> BTreeSet<String> {
+pub(crate) fn anchors(text: &str) -> BTreeSet<String> {
     let mut anchors = BTreeSet::new();
     let mut heading = String::new();
     for event in parser(text) {
@@ -80,7 +80,7 @@ pub(super) fn anchors(text: &str) -> BTreeSet<String> {
 }
 
 /// The anchor that GitHub and mdBook derive from a heading.
-pub(super) fn slug(heading: &str) -> String {
+pub(crate) fn slug(heading: &str) -> String {
     let is_kept = |letter: &char| letter.is_alphanumeric() || matches!(letter, '-' | '_');
     heading.to_lowercase().replace(' ', "-").chars().filter(is_kept).collect()
 }
