@@ -40,6 +40,6 @@ mod tests {
     #[test]
     fn a_link_into_the_source_becomes_its_label() {
         let page = "[`a`](../crates/a.rs), [b](b.md#c), [up](../README.md) and [d](../console).";
-        assert_eq!(unlinked("docs/a.md", page), "`a`, [b](b.md#c), [up](../README.md) and d.");
+        assert_eq!(unlinked("models/a.md", page), "`a`, [b](b.md#c), [up](../README.md) and d.");
     }
 }

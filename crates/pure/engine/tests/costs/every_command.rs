@@ -125,7 +125,7 @@ fn administer(world: &mut World, argument: usize) {
         set_up(world, intent, "admin", 1);
     }
     set_up(world, IdentitySetupIntent::Initialize, "configured", argument);
-    for kind in [User, Group, Role, Tenant, MappingRule, Authorization, EntityType::Profile] {
+    for kind in [User, Group, Role, Tenant, MappingRule, Authorization, Profile] {
         let mut row = entity(kind, "new");
         send(world, Payload::of_identity(Create, row.clone()));
         let created = world.logs().flatten().filter_map(|it| it.payload.identity()).last();

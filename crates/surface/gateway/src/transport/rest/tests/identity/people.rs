@@ -67,7 +67,7 @@ async fn a_name_is_visible_only_within_the_tenants_of_its_person() {
 
     // A change of a membership needs no login.
     let south = json!({"usernames": ["sub|2"]});
-    api.ok("PUT /tenants/north/users/sub%7C2", Value::Null).await;
+    assert_eq!(api.by(&root, "PUT /tenants/north/users/sub%7C2", Value::Null).await.0, 204);
     assert_eq!(api.people("ann", south.clone()).await, ["Tom South"]);
     for tenant in ["north", "south"] {
         api.ok(&format!("DELETE /tenants/{tenant}/users/sub%7C2"), Value::Null).await;
