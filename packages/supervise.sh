@@ -11,6 +11,8 @@ LOG_LINES_MAX=50
 serve() {
   binary=$1
   shift
+  # A killed server cannot delete its temporary files, such as a generated password.
+  scratch=$(mktemp -d "${TMPDIR:-/tmp}/skep-XXXXXX" 2>/dev/null) && export TMPDIR="$scratch"
   # A background job gets /dev/null as its stdin.
   exec 3<&0
   "$binary" serve --in-memory --virtual-time --rest-port 0 --grpc-port 0 --management-port 0 \
@@ -22,6 +24,7 @@ serve() {
   wait "$server"
   status=$?
   { kill -KILL "$watchdog"; wait "$watchdog"; } 2>/dev/null
+  [ -z "$scratch" ] || rm -rf -- "$scratch"
   echo "skep exited with status $status"
   case $status in
     126) echo "Check that $binary is executable, and not on a noexec mount." ;;

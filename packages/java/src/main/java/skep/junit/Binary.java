@@ -33,12 +33,15 @@ record Binary(Path path, Process cleaner) implements Closeable {
   }
 
   private static Process startCleaner(Path folder) throws IOException {
-    var builder = new ProcessBuilder("/bin/sh", "-c", CLEANER, folder.toString());
-    // In a session of its own, it survives a SIGKILL of the process group. macOS has no setsid.
+    return detached(new ProcessBuilder("/bin/sh", "-c", CLEANER, folder.toString())).start();
+  }
+
+  /** In a session of its own, it survives a SIGKILL of the process group. macOS has no setsid. */
+  static ProcessBuilder detached(ProcessBuilder builder) {
     if (Files.isExecutable(SETSID)) {
       builder.command().add(0, SETSID.toString());
     }
-    return builder.start();
+    return builder;
   }
 
   /** The npm package has the same folders, so these are Node's names. */

@@ -25,7 +25,7 @@ final class Supervisor {
     builder.command().addAll(flags);
     builder.environment().keySet().retainAll(List.of("PATH", "TMPDIR"));
     builder.environment().putAll(env);
-    process = builder.redirectErrorStream(true).start();
+    process = Binary.detached(builder).redirectErrorStream(true).start();
     var reader = new Thread(this::readLog, "skep-log");
     reader.setDaemon(true);
     reader.start();
