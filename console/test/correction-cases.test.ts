@@ -200,11 +200,13 @@ it("changes nothing if a job is activated between the check and the write", asyn
 
 it("needs a choice for a job that has timed out, because its worker can still complete it", async () => {
   await faulty("late", [task("charge", "Charge", "late")]);
+  const { apply } = await only("late");
   const request = { type: "late", timeout: 1, maxJobsToActivate: 1 };
   await client().text("POST", "/v2/jobs/activation", request);
   await expect
     .poll(() => client().search("jobs", { type: "late", state: "TIMED_OUT" }), { timeout: 30_000 })
     .toHaveLength(1);
+  expect(await apply("exclude")).toBe("not changed, because it has changed since the preview");
   expect((await only("late")).plans.exclude).toMatch("is at a worker with the old total");
 });
 

@@ -6,6 +6,7 @@ import type { Found } from "../api/types.ts";
 import { STEPS_MAX } from "./history.ts";
 import type { Plan } from "./plan.ts";
 import type { Precondition } from "./precondition.ts";
+import { isHeld } from "./uses.ts";
 
 /** New steps that are read. An instance with more counts as changed. */
 const NEW_STEPS_MAX = 100;
@@ -14,6 +15,8 @@ export async function isStale(plan: Plan): Promise<boolean> {
   for (const it of plan.preconditions) {
     const { steps, hasMore } = await stepsSince(it);
     if (hasMore || !steps.every((step) => isCompared(step, it))) return true;
+    // The engine does not know that a job has timed out.
+    if (await isHeld(...it.unactivated)) return true;
   }
   return false;
 }

@@ -117,8 +117,10 @@ export class Uses {
   }
 }
 
-/** Whether a worker has activated the element's job. After a timeout, it can still complete it. */
-async function isHeld(elementInstanceKey: string): Promise<boolean> {
-  const open = await findAll("jobs", { elementInstanceKey, endTime: { $exists: false } });
+/** Whether a worker has activated the job of one of these elements. After a timeout, it can still complete it. */
+export async function isHeld(...keys: string[]): Promise<boolean> {
+  if (keys.length === 0) return false;
+  const filter = { elementInstanceKey: { $in: keys }, endTime: { $exists: false } };
+  const open = await findAll("jobs", filter);
   return open.some((it) => it.deadline !== null || it.state === "TIMED_OUT");
 }
