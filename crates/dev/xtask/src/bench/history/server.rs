@@ -71,9 +71,14 @@ impl Server {
     /// Moves the clock to this time or just after it. It keeps running, so that dates differ as real ones do.
     pub(super) fn set_clock(&self, now_ms: u64) -> Outcome {
         let offset = now_ms.cast_signed() - self.now_ms()?.cast_signed();
-        // One jump, because jobs stay open for days. Release 0.1.4 ignores the field.
-        let body = json!({"offsetMilli": offset, "jump": true}).to_string();
-        self.management.succeed("POST", "/actuator/clock/add", &body).map(drop)
+        // Only the management API goes back. Forward, it would wait for jobs that stay open for days.
+        let (api, path, body) = if offset < 0 {
+            (&self.management, "/actuator/clock/add", json!({"offsetMilli": offset}))
+        } else {
+            let offset = format!("PT{}.{:03}S", offset / 1000, offset % 1000);
+            (&self.rest, "/v2/clock/add", json!({"offset": offset}))
+        };
+        api.succeed("POST", path, &body.to_string()).map(drop)
     }
 
     /// Returns when the view has applied the whole log.
