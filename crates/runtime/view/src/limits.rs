@@ -40,6 +40,9 @@ pub(crate) const ROWS_DEFERRED_MAX: usize = 50_000;
 /// Rows in one multi-row `INSERT`. More make the statement longer, and hardly faster.
 pub(crate) const ROWS_PER_STATEMENT: usize = 32;
 
+/// Bytes of a statement journal that stay in memory. That is 127 pages; under load, the largest statement changed 90.
+pub(crate) const STATEMENT_JOURNAL_MEMORY_BYTES: usize = 1 << 20;
+
 /// Bytes of a block of elements or jobs: eight fill a page of the database. Reading one row decodes its whole block, about a
 /// hundred rows. Tests have few rows.
 pub(crate) const BLOCK_BYTES: usize = if cfg!(test) { 100 } else { 1_004 };

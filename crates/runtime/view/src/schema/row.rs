@@ -111,7 +111,7 @@ pub(crate) trait Row: Default {
         let added =
             columns.iter().map(|it| format!("{it} = coalesce(excluded.{it}, {table}.{it})"));
         format!(
-            // With `OR FAIL`, SQLite keeps no statement journal. An error rolls the whole transaction back.
+            // `OR FAIL` avoids the statement journal, except for rowid tables. An error rolls the whole transaction back.
             "INSERT OR FAIL INTO {table} (key, {}) VALUES $rows ON CONFLICT (key) DO UPDATE SET {}",
             columns.join(", "),
             added.collect::<Vec<_>>().join(", ")

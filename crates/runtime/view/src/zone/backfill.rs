@@ -76,7 +76,7 @@ pub(crate) fn step(connection: &Connection, mut rows_left: usize) -> rusqlite::R
         "NULL".clone_into(&mut facts[INSTANCE]);
         let note = note_sql(source, 1, &facts);
         let sql = format!(
-            "SELECT {note} FROM {rows} {alias} WHERE {key} >= ? AND {key} < ? AND {condition}"
+            "SELECT count({note}) FROM {rows} {alias} WHERE {key} >= ? AND {key} < ? AND {condition}"
         );
         let mut select = connection.prepare_cached(&sql)?;
         let noted: usize = select.query_row((first << ZONE_KEY_BITS, end), |row| row.get(0))?;

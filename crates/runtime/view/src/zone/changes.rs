@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use rusqlite::functions::{Aggregate, Context, FunctionFlags};
+use rusqlite::functions::{Context, FunctionFlags};
 use rusqlite::types::ValueRef;
 use rusqlite::{Connection, Transaction};
 
@@ -170,45 +170,25 @@ pub(crate) fn note_unpacked(table: &Table, row: PackedRow<'_>) -> rusqlite::Resu
     note_packed(table, -1, row.key(), |column| row.value(column))
 }
 
-/// The SQL function `note_row(source, sign, facts...)`, which returns the number of rows that it has reported.
-///
-/// It is an aggregate, because SQLite copies each changed page to a statement journal if a trigger calls a scalar function.
-/// That is not needed, since an error rolls the whole transaction back.
-struct NoteRow;
-
-impl Aggregate<usize, usize> for NoteRow {
-    fn init(&self, _: &mut Context<'_>) -> rusqlite::Result<usize> {
-        Ok(0)
-    }
-
-    fn step(&self, call: &mut Context<'_>, rows: &mut usize) -> rusqlite::Result<()> {
-        let (source, sign) = (SOURCES[call.get::<usize>(0)?], call.get(1)?);
-        *rows += 1;
-        with(|changes| changes.add(source, sign, call.len() - 2, |index| call.get_raw(index + 2)))
-    }
-
-    fn finalize(&self, _: &mut Context<'_>, rows: Option<usize>) -> rusqlite::Result<usize> {
-        Ok(rows.unwrap_or(0))
-    }
+/// The SQL function `note_row(source, sign, facts...)`, which reports a plain row and returns 1.
+fn note_row(call: &mut Context<'_>) -> rusqlite::Result<u8> {
+    let (source, sign) = (SOURCES[call.get::<usize>(0)?], call.get(1)?);
+    with(|changes| changes.add(source, sign, call.len() - 2, |index| call.get_raw(index + 2)))?;
+    Ok(1)
 }
 
-/// The call of [`NoteRow`] for the rows of a source.
+/// The call of [`note_row`] for a row of a source.
 pub(super) fn note_sql(source: &Source, sign: i64, facts: &[String]) -> String {
     format!("note_row({}, {sign}, {})", source.number, facts.join(", "))
 }
 
 /// Makes a writing connection report the changes of plain rows.
 pub(crate) fn add_triggers(connection: &Connection) -> rusqlite::Result<()> {
-    connection.create_aggregate_function("note_row", -1, FunctionFlags::SQLITE_UTF8, NoteRow)?;
+    connection.create_scalar_function("note_row", -1, FunctionFlags::SQLITE_UTF8, note_row)?;
     for source in SOURCES {
         let Source { table, alias, condition, .. } = source;
         let of = |row: &str, sql: &str| sql.replace(&format!("{alias}."), &format!("{row}."));
-        // Unlike `iif`, `nullif` is a call of a scalar function.
-        let inline = |fact: String| match nullif_arguments(&fact) {
-            Some((column, constant)) => format!("iif({column} = {constant}, NULL, {column})"),
-            None => fact,
-        };
-        let facts: Vec<String> = source.facts().into_iter().map(inline).collect();
+        let facts = source.facts();
         let [remove, add] = [("old", -1), ("new", 1)].map(|(row, sign)| {
             of(row, &format!("SELECT {} WHERE {condition};", note_sql(source, sign, &facts)))
         });

@@ -163,24 +163,3 @@ fn sources_are_numbered_by_their_place_and_name_fields_that_exist() {
         }
     }
 }
-
-/// SQLite keeps a statement journal for a statement that calls a scalar function.
-#[test]
-fn the_triggers_call_no_scalar_function() {
-    let database = Database::packing();
-    let calls = |table: &str| {
-        let sql = format!("EXPLAIN UPDATE OR FAIL {table} SET definition = ?1 WHERE rowid = ?1");
-        let sql = sql.replace("decision_instance SET definition", "decision_instance SET decision");
-        let calls = database.transact(|it| {
-            let mut explain = it.prepare(&sql)?;
-            let opcodes = explain.query_map([0], |row| Ok((row.get(1)?, row.get(5)?)))?;
-            opcodes.collect::<rusqlite::Result<Vec<(String, Option<String>)>>>()
-        });
-        let calls = calls.unwrap().into_iter();
-        Vec::from_iter(calls.filter(|(opcode, _)| ["Function", "AggStep"].contains(&&**opcode)))
-    };
-    for Source { table, .. } in SOURCES {
-        let note = ("AggStep".to_owned(), Some("note_row(-1)".to_owned()));
-        assert_eq!(calls(table), [note.clone(), note], "{table}");
-    }
-}

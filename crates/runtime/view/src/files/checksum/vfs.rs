@@ -10,6 +10,8 @@
 //!
 //! SQLite skips that truncation if another connection commits during the checkpoint, and a failure of the last write would
 //! then be lost. So all commits and checkpoints of a database must use one connection.
+//!
+//! Of the temporary files, it wraps only the [`statement_journal`].
 #![allow(unsafe_code, reason = "rusqlite has no safe interface for a VFS or for file controls")]
 
 #[cfg(test)]
@@ -185,38 +187,44 @@ unsafe extern "C" fn open_file(
     unsafe {
         (*file).pMethods = ptr::null();
         let Some(open) = (*base).xOpen else { return ffi::SQLITE_CANTOPEN };
-        if flags & (ffi::SQLITE_OPEN_MAIN_DB | ffi::SQLITE_OPEN_WAL) == 0 {
+        let is_journal = flags & ffi::SQLITE_OPEN_SUBJOURNAL != 0;
+        if !is_journal && flags & (ffi::SQLITE_OPEN_MAIN_DB | ffi::SQLITE_OPEN_WAL) == 0 {
             return open(base, name, file, flags, out_flags);
         }
         (*inner(file)).pMethods = ptr::null();
         let code = open(base, name, inner(file), flags, out_flags);
-        if !(*inner(file)).pMethods.is_null() {
-            // A new file has checksums from its first write, which need not be the header.
-            let mut size = -1;
-            if let (SQLITE_OK, Some(measure)) = (code, (*(*inner(file)).pMethods).xFileSize) {
-                measure(inner(file), &raw mut size);
-            }
-            let is_wal = flags & ffi::SQLITE_OPEN_WAL != 0;
-            let database = if is_wal { ffi::sqlite3_database_file_object(name) } else { file };
-            file.cast::<File>().write(File {
-                base: sqlite3_file { pMethods: &raw const METHODS },
-                is_wal,
-                has_checksums: size == 0,
-                bytes: size.cast_unsigned(),
-                has_wal: false,
-                is_writable: flags & ffi::SQLITE_OPEN_READWRITE != 0,
-                header_end: 0,
-                stale_from: u64::MAX,
-                is_commit: false,
-                headers: FrameHeaders::default(),
-                was_busy: false,
-                is_checkpointing: false,
-                database: database.cast(),
-                buffers: Default::default(),
-                deferred: DeferredPage::default(),
-                sync: IncrementalSync::default(),
-            });
+        if (*inner(file)).pMethods.is_null() {
+            return code;
         }
+        if is_journal {
+            statement_journal::wrap(file);
+            return code;
+        }
+        // A new file has checksums from its first write, which need not be the header.
+        let mut size = -1;
+        if let (SQLITE_OK, Some(measure)) = (code, (*(*inner(file)).pMethods).xFileSize) {
+            measure(inner(file), &raw mut size);
+        }
+        let is_wal = flags & ffi::SQLITE_OPEN_WAL != 0;
+        let database = if is_wal { ffi::sqlite3_database_file_object(name) } else { file };
+        file.cast::<File>().write(File {
+            base: sqlite3_file { pMethods: &raw const METHODS },
+            is_wal,
+            has_checksums: size == 0,
+            bytes: size.cast_unsigned(),
+            has_wal: false,
+            is_writable: flags & ffi::SQLITE_OPEN_READWRITE != 0,
+            header_end: 0,
+            stale_from: u64::MAX,
+            is_commit: false,
+            headers: FrameHeaders::default(),
+            was_busy: false,
+            is_checkpointing: false,
+            database: database.cast(),
+            buffers: Default::default(),
+            deferred: DeferredPage::default(),
+            sync: IncrementalSync::default(),
+        });
         code
     }
 }
@@ -238,6 +246,9 @@ macro_rules! forward {
         Some(method)
     }};
 }
+
+// It follows the macros that it uses.
+mod statement_journal;
 
 /// A method that must see all writes.
 macro_rules! flush_and_forward {
