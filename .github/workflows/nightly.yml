@@ -76,7 +76,6 @@ jobs:
               conda_forge docker-compose coredns etcd kubernetes-{server,node,client}=1.34 kubernetes-helm=4.2
               ;;
             fuzz)
-              rustup toolchain install nightly --profile minimal
               cargo install --locked cargo-fuzz
               note="The corpus lacks the DMN TCK and the public models, which are not in the repository."
               echo "::warning title=Fuzzing::$note"

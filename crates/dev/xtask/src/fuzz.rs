@@ -29,22 +29,18 @@ pub(crate) fn run(options: &Options) -> Outcome {
     if chosen.is_empty() {
         return Err(format!("--only matches no target; there are {}", known.join(", ")));
     }
-    let nightly = |arguments: &[&str]| {
-        let mut command = Command::new("rustup");
-        command.args(["run", "nightly"]).args(arguments);
-        command.current_dir(&folder).env("CARGO_TARGET_DIR", folder.join("target"));
+    let cargo = |arguments: &[&str]| {
+        let mut command = shell::cargo(&folder);
+        command.args(arguments).env("CARGO_TARGET_DIR", folder.join("target"));
         command
     };
-    shell::run_quietly(&mut nightly(&["cargo", "fuzz", "--version"])).map_err(|error| {
-        format!(
-            "{error}\nFuzzing needs `rustup toolchain install nightly` and `cargo install --locked cargo-fuzz`."
-        )
-    })?;
-    let host = shell::output(&mut nightly(&["rustc", "--print", "host-tuple"]))?;
+    shell::run_quietly(&mut cargo(&["fuzz", "--version"]))
+        .map_err(|error| format!("{error}\nFuzzing needs `cargo install --locked cargo-fuzz`."))?;
+    let host = shell::output(Command::new("rustc").args(["--print", "host-tuple"]))?;
     let host = host.trim();
-    shell::run(&mut nightly(&["cargo", "run", "--example", "corpus", "--", "expand"]))?;
-    // The code under test has no unsafe code.
-    shell::run(&mut nightly(&["cargo", "fuzz", "build", "--sanitizer", "none", "--target", host]))?;
+    shell::run(&mut cargo(&["run", "--locked", "--example", "corpus", "--", "expand"]))?;
+    // The code under test has no unsafe code, and a sanitizer would need a nightly compiler.
+    shell::run(&mut cargo(&["fuzz", "build", "--sanitizer", "none", "--target", host]))?;
     std::fs::create_dir_all(folder.join("artifacts"))
         .map_err(|error| format!("cannot create fuzz/artifacts: {error}"))?;
     let findings = workspace::files(&folder.join("artifacts"))?;

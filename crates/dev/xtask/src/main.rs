@@ -183,7 +183,7 @@ enum Task {
     Bench(Box<bench::Options>),
     /// Check the size of the stripped release binary against the published one
     Size(size::Options),
-    /// Run the libFuzzer targets; needs a nightly compiler and cargo-fuzz
+    /// Run the libFuzzer targets; needs cargo-fuzz
     Fuzz(fuzz::Options),
     /// Run the long checks that a release has to pass: simulation, system tests, fuzzing and advisories
     Nightly(nightly::Options),

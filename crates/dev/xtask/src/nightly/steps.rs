@@ -263,13 +263,7 @@ impl Step {
                 probes: &[(&["unshare", "--net", "true"], "needs network namespaces")],
             },
             Self::Launchers => programs(&["python3", "node", "npm", "java", "mvn"]),
-            Self::Fuzz => Needs {
-                programs: &["rustup", "cargo-fuzz"],
-                probes: &[(
-                    &["rustup", "run", "nightly", "rustc", "-V"],
-                    "needs a nightly compiler",
-                )],
-            },
+            Self::Fuzz => programs(&["cargo-fuzz"]),
             Self::Long
             | Self::Sim
             | Self::Mutations
