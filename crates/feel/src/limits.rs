@@ -39,7 +39,7 @@ pub(crate) const COMPARISONS_PER_STEP: u64 = 4;
 pub(crate) const SHORT_TEXT_BYTES_MAX: u64 = 128;
 
 /// Steps of formatting a warning.
-pub(crate) const WARNING_STEPS: u64 = 50;
+pub(crate) const WARNING_STEPS: u32 = 50;
 
 /// Bytes of MessagePack that are scanned in about the time of a step.
 pub(crate) const PACKED_STEP_BYTES: usize = 128;

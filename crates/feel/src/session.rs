@@ -7,6 +7,8 @@ use crate::{Environment, EvaluationError, Value, Warning, limits};
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Meter {
     pub(crate) steps_left: u64,
+    /// Steps that were spent beyond the budget.
+    pub(crate) steps_overdrawn: u32,
     pub(crate) bytes_left: u64,
     pub(crate) depth: u32,
     /// How many random numbers were drawn.
@@ -17,10 +19,18 @@ impl Meter {
     pub(crate) fn of(environment: &Environment) -> Meter {
         Meter {
             steps_left: environment.budget.steps_max,
+            steps_overdrawn: 0,
             bytes_left: environment.budget.bytes_max,
             depth: 0,
             random_draws: 0,
         }
+    }
+
+    /// Charges work that cannot fail. If it exhausts the budget, the next step fails.
+    pub(crate) fn spend_or_overdraw(&mut self, steps: u32) {
+        let covered = u32::try_from(self.steps_left).map_or(steps, |left| left.min(steps));
+        self.steps_left -= u64::from(covered);
+        self.steps_overdrawn = self.steps_overdrawn.saturating_add(steps - covered);
     }
 }
 
@@ -51,9 +61,10 @@ impl<'e> Session<'e> {
         self.environment
     }
 
-    /// Steps of the budget that were spent so far.
+    /// Steps that were spent so far. The warnings that follow the last step can take them beyond the budget.
     pub fn steps_spent(&self) -> u64 {
-        self.environment.budget.steps_max.saturating_sub(self.meter.steps_left)
+        let covered = self.environment.budget.steps_max.saturating_sub(self.meter.steps_left);
+        covered.saturating_add(self.meter.steps_overdrawn.into())
     }
 
     /// The warnings since the last call, in the order of evaluation; the list is empty afterwards.

@@ -368,8 +368,8 @@ impl Evaluator<'_> {
     #[cold]
     pub(crate) fn warn(&mut self, kind: WarningKind, span: Span, message: fmt::Arguments<'_>) {
         if self.has_room_for_warning() {
-            // Dropped warnings make room again. If the budget ends here, the next step fails.
-            self.meter.steps_left = self.meter.steps_left.saturating_sub(WARNING_STEPS);
+            // Dropped warnings make room again, so their number alone does not bound the work.
+            self.meter.spend_or_overdraw(WARNING_STEPS);
             // A function that another expression made has its places in the text of that.
             let body = self.function.as_ref().and_then(Function::body);
             let is_other = body.is_some_and(|body| body.text != self.program.text);

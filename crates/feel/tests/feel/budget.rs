@@ -147,3 +147,14 @@ fn any_number_of_constant_patterns_parse_and_are_not_charged() {
     // Only their evaluation fails or gives null.
     assert!(Expression::parse(r#"[matches(t, "\X"), matches(t, "(")]"#).is_ok());
 }
+
+#[test]
+fn a_warning_after_the_last_step_is_charged_in_full() {
+    let (expression, variables) = (Expression::parse("1 + true").unwrap(), Variables::new());
+    let (value, steps) = run(&expression, &variables, Budget::default());
+    assert!(value.unwrap().is_null());
+    let outcomes = (0..=steps)
+        .map(|steps_max| run(&expression, &variables, Budget { steps_max, ..Budget::default() }));
+    let charges = Vec::from_iter(outcomes.filter(|(value, _)| value.is_ok()).map(|(_, it)| it));
+    assert!(charges.len() > 1 && charges.iter().all(|it| *it == steps), "{charges:?}");
+}
