@@ -31,11 +31,21 @@ const FLOOR: &str = "one task on a no-op server";
 const IN_FLIGHT: u32 = 16;
 
 /// Not counted: the upkeep of metrics, which runs on a timer, so that its share would grow with the machine's slowness;
-/// and their rendering, which the load generator requests before and after a run.
-const UNCOUNTED: [&str; 2] = [
-    "skep_server::node::metrics_upkeep::{{closure}}",
-    "metrics_exporter_prometheus::recorder::PrometheusHandle::render",
+/// and their rendering, which the load generator requests before and after a run. Each has its name under v0 symbol
+/// mangling, and under the legacy mangling of the compiler that builds older commits.
+const UNCOUNTED: [[&str; 2]; 2] = [
+    [
+        "skep_server::node::metrics_upkeep::{closure#0}",
+        "skep_server::node::metrics_upkeep::{{closure}}",
+    ],
+    [
+        "<metrics_exporter_prometheus::recorder::PrometheusHandle>::render",
+        "metrics_exporter_prometheus::recorder::PrometheusHandle::render",
+    ],
 ];
+
+/// Only the functions of [`UNCOUNTED`] call this one.
+const UNCOUNTED_CALLEE: &str = "::drain_histograms_to_distributions";
 
 /// Growth of a count at which `--check` fails, in percent.
 const GROWTH_MAX_PERCENT: u64 = 5;
@@ -191,7 +201,7 @@ fn callgrind(folder: &Path) -> Result<Command, String> {
         "--separate-callers12=mi_*alloc*",
     ]);
     // In this order: the first flags alone would count nothing else.
-    valgrind.args(UNCOUNTED.map(|function| format!("--toggle-collect={function}")));
+    valgrind.args(UNCOUNTED.as_flattened().iter().map(|it| format!("--toggle-collect={it}")));
     valgrind.arg("--collect-atstart=yes");
     valgrind.arg(format!("--callgrind-out-file={}", folder.join("thread").display()));
     Ok(valgrind)
@@ -206,12 +216,22 @@ fn layers(folder: &Path) -> Result<Layers, String> {
         if profile.is_empty() {
             continue;
         }
+        if counts_metrics(&profile) {
+            let profile = file.display();
+            return Err(format!("{profile} counts the metrics; update UNCOUNTED in {}", file!()));
+        }
         let counts = parse(&profile).ok_or_else(|| format!("{} has no totals", file.display()))?;
         let layer = &mut layers[layer_of(&profile)];
         layer.instructions += counts.instructions;
         layer.allocations += counts.allocations;
     }
     Ok(layers)
+}
+
+/// Callgrind ignores a name in [`UNCOUNTED`] that matches no function.
+fn counts_metrics(profile: &str) -> bool {
+    let mut lines = profile.lines().filter(|line| line.starts_with("fn="));
+    lines.any(|line| without_callers(line).ends_with(UNCOUNTED_CALLEE))
 }
 
 /// The index in [`Layers`] of the thread that has this profile.
@@ -316,6 +336,13 @@ mod tests {
         assert_eq!(layer("skep_view::write::fold::fold"), Some("view"));
         assert_eq!(layer("skep_view::fold::fold"), Some("view"));
         assert_eq!(layer("skep_view::search::run"), None);
+    }
+
+    #[test]
+    fn a_profile_with_the_upkeep_of_metrics_is_recognised() {
+        let callee = format!("<metrics_exporter_prometheus::recorder::Inner>{UNCOUNTED_CALLEE}");
+        assert!(counts_metrics(&format!("fn=main\n0 5\nfn={callee}\n0 9\n")));
+        assert!(!counts_metrics(&format!("fn=main\n0 5\nfn=mi_malloc'{callee}\n0 0\n")));
     }
 
     #[test]
