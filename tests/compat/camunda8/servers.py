@@ -117,8 +117,11 @@ class Sandbox(ExitStack):
         self.environment = {"PATH": f"{self.folder}:{os.environ['PATH']}"}
 
     def serve(self, *flags: str) -> Server:
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            server = Server(free.getsockname()[1], "--auth" in flags)
+        # Only a listener with SO_REUSEADDR can take the port while this socket holds it.
+        holder = self.enter_context(socket.socket())
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        holder.bind(("127.0.0.1", 0))
+        server = Server(holder.getsockname()[1], "--auth" in flags)
         ports = ["--rest-port", str(server.port), "--grpc-port", "0", "--management-port", "0"]
         log = self.folder / f"{server.port}.log"
         process = subprocess.Popen(
