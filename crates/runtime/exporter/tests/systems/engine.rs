@@ -23,7 +23,7 @@ impl Engine {
     pub(crate) fn start(artifact: &str, request_bytes: usize) -> Option<Self> {
         let (Some(java), Some(archive)) = (java(), archive(artifact)) else {
             skep_testing::skip_missing(format_args!(
-                "a JDK 17 or later and the Maven artifact {artifact}"
+                "a JDK 21 or later and the Maven artifact {artifact}"
             ));
             return None;
         };
@@ -135,7 +135,7 @@ fn java() -> Option<PathBuf> {
         let value = told.lines().find_map(|line| line.trim().strip_prefix(name))?;
         value.trim().strip_prefix("= ").map(str::to_owned)
     };
-    let is_new = property("java.specification.version")?.parse::<u32>().ok()? >= 17;
+    let is_new = property("java.specification.version")?.parse::<u32>().ok()? >= 21;
     let home = PathBuf::from(property("java.home")?);
     (is_new && home.join("bin/jar").is_file()).then_some(home)
 }

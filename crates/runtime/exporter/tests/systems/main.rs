@@ -140,6 +140,6 @@ async fn elasticsearch_has_every_record_once() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn opensearch_has_every_record_once() {
-    let artifact = "org/opensearch/distribution/integ-test-zip/opensearch/2.19.1";
+    let artifact = "org/opensearch/distribution/integ-test-zip/opensearch/3.6.0";
     every_record_is_there_once(Kind::OpenSearch, artifact).await;
 }
