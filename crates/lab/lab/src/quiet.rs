@@ -4,10 +4,10 @@
 //! waits for the second. The witness holds the second while it has work in flight.
 
 use std::ffi::OsString;
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use skep_env::LockFile;
 use skep_terminal::failure::Failure;
 
 use crate::files;
@@ -30,7 +30,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The witness stays paused while this is held.
 #[must_use]
 pub(crate) struct Quiet {
-    _wanted: Option<File>,
+    _wanted: Option<LockFile>,
 }
 
 impl Quiet {
@@ -66,8 +66,8 @@ impl Quiet {
 /// The witness's side of the protocol.
 pub(crate) struct Traffic {
     folder: PathBuf,
-    wanted: File,
-    traffic: File,
+    wanted: LockFile,
+    traffic: LockFile,
 }
 
 impl Traffic {
@@ -100,7 +100,7 @@ impl Traffic {
     }
 }
 
-fn open(folder: &Path, name: &str) -> Result<File, Failure> {
+fn open(folder: &Path, name: &str) -> Result<LockFile, Failure> {
     let path = folder.join(name);
     lock_file::open(&path).map_err(|error| Failure::file("open", &path, error))
 }

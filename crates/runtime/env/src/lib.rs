@@ -42,8 +42,8 @@ pub use blocking::{BlockingMutex, blocking};
 pub use clock::{ChangeListener, Clock, ControlledClock, SystemClock};
 pub use deadline::{Deadline, Timed};
 pub use disk::{
-    DirectWriter, Disk, DiskFile, DiskOperation, Faults, FaultyDisk, FolderLock, MemoryDisk,
-    OpenMode, OsDisk, TimedDisk, read_file, remove_tree, replace_file,
+    DirectWriter, Disk, DiskFile, DiskOperation, Faults, FaultyDisk, FolderLock, LockFile,
+    MemoryDisk, OpenMode, OsDisk, TimedDisk, read_file, remove_tree, replace_file,
 };
 #[cfg(unix)]
 pub use hangup::is_hangup_ignored;

@@ -1,9 +1,10 @@
 //! Exclusive access to a local cluster: locks its folder, and starts, stops and deletes its nodes.
 
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, TryLockError};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use skep_env::LockFile;
 use skep_env::process::Signal;
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
@@ -43,7 +44,7 @@ pub struct Admin {
     /// The content of `cluster.json`.
     pub state: ClusterState,
     /// Held until the command is done.
-    lock: File,
+    lock: LockFile,
 }
 
 /// The absolute, canonical path, which child processes need.
@@ -54,7 +55,7 @@ pub fn full_path(folder: &Path) -> Result<PathBuf, Failure> {
 }
 
 /// Locks an existing folder, and waits while another command holds the lock.
-pub fn lock(folder: &Path) -> Result<File, Failure> {
+pub fn lock(folder: &Path) -> Result<LockFile, Failure> {
     let path = folder.join(LOCK);
     let failed = |error| Failure::file("lock", &path, error);
     let file = lock_file::open(&path).map_err(failed)?;
@@ -120,7 +121,7 @@ impl Admin {
 
     /// Wraps a cluster whose folder is locked. Adopts the processes that a launcher started but did not record before
     /// it died.
-    pub fn with(folder: PathBuf, mut state: ClusterState, lock: File) -> Result<Self, Failure> {
+    pub fn with(folder: PathBuf, mut state: ClusterState, lock: LockFile) -> Result<Self, Failure> {
         let lost: Vec<_> = state
             .nodes
             .iter()

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use skep_env::LockFile;
 use skep_terminal::failure::Failure;
 
 use super::run::Run;
@@ -181,7 +182,7 @@ impl Store {
     }
 
     /// Commands of one run execute concurrently, and must not overwrite each other's updates.
-    fn read_again(&mut self) -> Result<std::fs::File, Failure> {
+    fn read_again(&mut self) -> Result<LockFile, Failure> {
         let path = self.path.with_extension("lock");
         let failed = |error| Failure::file("lock", &path, error);
         let lock = lock_file::open(&path).map_err(failed)?;

@@ -6,6 +6,7 @@
 
 mod direct;
 mod faulty;
+mod lock_file;
 mod memory;
 mod os;
 #[cfg(test)]
@@ -15,6 +16,7 @@ mod whole;
 
 pub use direct::DirectWriter;
 pub use faulty::{DiskOperation, Faults, FaultyDisk};
+pub use lock_file::LockFile;
 pub use memory::MemoryDisk;
 pub use os::OsDisk;
 pub use timed::TimedDisk;

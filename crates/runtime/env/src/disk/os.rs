@@ -9,7 +9,7 @@ use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::Arc;
 
-use super::{DirectWriter, Disk, DiskFile, FolderLock, OpenMode};
+use super::{DirectWriter, Disk, DiskFile, FolderLock, LockFile, OpenMode};
 use crate::blocking::assert_may_block;
 use crate::descriptors;
 
@@ -22,8 +22,8 @@ struct OsFile(File);
 /// The locks live as long as the open files; dropping them releases them.
 #[expect(dead_code, reason = "held for their drop")]
 struct OsLock {
-    folder: Option<File>,
-    file: File,
+    folder: Option<LockFile>,
+    file: LockFile,
 }
 
 impl FolderLock for OsLock {}
@@ -155,6 +155,7 @@ impl Disk for OsDisk {
         let mut options = OpenOptions::new();
         options.mode(file_mode(path));
         let file = options.read(true).write(true).create(true).truncate(false).open(path)?;
+        let file = LockFile::from(file);
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => return Err(io::ErrorKind::WouldBlock.into()),
@@ -181,9 +182,9 @@ fn file_mode(path: &Path) -> u32 {
 
 /// The lock on the folder itself, which nobody can remove while keeping what is in it. Some file systems lock only what
 /// is open for writing, which a folder cannot be (NFS); there the file has to do.
-fn lock_folder(folder: &Path) -> io::Result<Option<File>> {
+fn lock_folder(folder: &Path) -> io::Result<Option<LockFile>> {
     let folder = if folder.as_os_str().is_empty() { Path::new(".") } else { folder };
-    let file = File::open(folder)?;
+    let file = LockFile::from(File::open(folder)?);
     match file.try_lock() {
         Ok(()) => Ok(Some(file)),
         Err(TryLockError::WouldBlock) => Err(io::ErrorKind::WouldBlock.into()),

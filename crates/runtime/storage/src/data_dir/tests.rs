@@ -123,7 +123,7 @@ fn removing_the_lock_file_frees_nothing() {
     older.try_lock().expect("lock");
     let error = DataDir::open(&OsDisk, root.path(), "process 2").expect_err("in use");
     assert!(matches!(error, DataDirError::InUse { .. }), "{error}");
-    drop(older);
+    older.unlock().expect("unlock");
     DataDir::open(&OsDisk, root.path(), "process 2").expect("free again");
 }
 

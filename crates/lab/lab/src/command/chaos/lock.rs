@@ -1,15 +1,15 @@
 //! One runner per cluster: two would mistake each other's faults for failures of the cluster.
 
-use std::fs::File;
 use std::path::{Path, PathBuf};
 
+use skep_env::LockFile;
 use skep_terminal::failure::Failure;
 
 use crate::cluster::admin::CHAOS_LOCK;
 use crate::lock_file;
 
 /// Locks the folder until the process exits; `None` if there is no such local cluster.
-pub(super) fn take(folder: &Path) -> Result<Option<(PathBuf, File)>, Failure> {
+pub(super) fn take(folder: &Path) -> Result<Option<(PathBuf, LockFile)>, Failure> {
     let Ok(folder) = folder.canonicalize() else { return Ok(None) };
     let path = folder.join(CHAOS_LOCK);
     let file = lock_file::open(&path).map_err(|error| Failure::file("open", &path, error))?;

@@ -1,11 +1,12 @@
 //! `skep cluster start`.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde_json::json;
+use skep_env::LockFile;
 use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
 use skep_terminal::output::quoted;
@@ -111,7 +112,12 @@ impl StartArgs {
     }
 
     /// Opens a stopped cluster, unless the options contradict it.
-    fn reopen(&self, folder: PathBuf, state: ClusterState, lock: File) -> Result<Admin, Failure> {
+    fn reopen(
+        &self,
+        folder: PathBuf,
+        state: ClusterState,
+        lock: LockFile,
+    ) -> Result<Admin, Failure> {
         let mut admin = Admin::with(folder, state, lock)?;
         let state = &admin.state;
         if state.nodes.iter().any(|node| node.state() != NodeState::Down) {
