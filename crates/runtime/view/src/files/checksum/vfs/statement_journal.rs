@@ -12,7 +12,8 @@ use std::{ptr, slice};
 
 use rusqlite::ffi::{self, SQLITE_OK, sqlite3_file, sqlite3_io_methods};
 
-use super::{File, inner};
+use super::checksummed_file::File;
+use super::inner::{call, forward, inner};
 use crate::limits::STATEMENT_JOURNAL_MEMORY_BYTES;
 
 /// The journal's offset of the temporary file's first byte.

@@ -1,5 +1,7 @@
 //! A buffered write that fails must fail its commit or its checkpoint. No frame may miss its seal.
 
+use rusqlite::ffi::sqlite3_io_methods;
+
 use super::*;
 use crate::database::{Database, open_reader};
 use crate::error::ViewError;
