@@ -22,7 +22,7 @@ use scenario::{SCENARIOS, Scenario};
 #[derive(clap::Args)]
 #[group(id = "compare-options")]
 pub(super) struct Options {
-    /// Compare with Nano BPM 1.0.1, which is downloaded with npm and listens on all interfaces; Linux on x86-64 only
+    /// Compare with Nano BPM 0.0.2 (npm package 1.0.1), which is downloaded and listens on all interfaces; Linux on x86-64 only
     #[arg(long, conflicts_with_all = ["decisions", "view", "access", "sizing"])]
     pub(super) rival: bool,
     /// Rounds of a comparison
