@@ -6,7 +6,7 @@ pub(super) const PATH: &str = "docs/adr/README.md";
 
 const HEAD: &str = "# Architecture decision records\n\n\
     <!-- Generated from the titles and status lines of the ADRs: cargo xtask docs --fix -->\n\n\
-    Each record gives the reasons for one decision. An *amended* record holds except where the named one changes it.\n\n\
+    Each record gives the reasons for one decision. Each holds as it is written: a change to a decision rewrites its record.\n\n\
     | decision | status |\n|---|---|\n";
 
 /// What the index shows of one ADR.
