@@ -116,6 +116,8 @@ def check(operaton: Operaton, skep: Skep, seed: int) -> str:
     skep.reset(START)
     for part in itertools.batched(scripts.items(), FILE_PROCESSES, strict=True):
         definitions |= deploy(operaton, skep, part)
+    # A debug build indexes these files so slowly that new instances would get backpressure.
+    skep.await_history()
 
     def in_operaton(id: str, variables: dict[str, object]) -> object:
         typed = for_operaton({name: as_java(it) for name, it in variables.items()})

@@ -4,9 +4,11 @@ It needs `--virtual-time` and one partition: between partitions, work continues 
 """
 
 import json
+import time
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
+from http import HTTPStatus
 from typing import Any
 
 from .bpmn import Dialect
@@ -22,7 +24,7 @@ from .engine import (
     job_state,
     millis,
 )
-from .rest import Rest
+from .rest import TIMEOUT_SECONDS, Rest, RestError
 from .variables import OPAQUE, Variables, for_skep, timestamp
 
 Row = dict[str, Any]
@@ -60,6 +62,18 @@ class Skep:
             if not found["items"] or len(found["items"]) == found["page"]["totalItems"]:
                 return
             page["after"] = found["page"]["endCursor"]
+
+    def await_history(self) -> None:
+        """A search waits a few seconds for the history, and gets 503 if it is still behind."""
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while True:
+            try:
+                self.rest.call("POST", "process-definitions/search", {"page": {"limit": 1}})
+            except RestError as error:
+                if error.status != HTTPStatus.SERVICE_UNAVAILABLE or time.monotonic() > deadline:
+                    raise
+            else:
+                return
 
     def create_tenant(self, tenant: str) -> None:
         self.rest.call("POST", "tenants", {"tenantId": tenant, "name": tenant})
