@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::{COMPLETIONS, Contents, MODELS, files, last_commit};
+use super::{COMPLETIONS, Contents, MODELS, files, last_commit, runtime};
 use crate::shell::{self, Outcome};
 
 /// The files of `deploy/debian` that are packaged unchanged, and their paths.
@@ -90,6 +90,7 @@ fn libraries(work: &Path) -> Result<String, String> {
         "Source: skep\n\nPackage: skep\nArchitecture: any\n",
     )?;
     let mut command = Command::new("dpkg-shlibdeps");
+    command.arg(format!("-l{}", runtime::library_folder()));
     command.args(["-O", "debian/skep/usr/bin/skep"]).current_dir(work);
     let output = shell::output(&mut command)?;
     let libraries = output.lines().find_map(|line| line.strip_prefix("shlibs:Depends="));

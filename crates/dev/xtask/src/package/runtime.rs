@@ -86,10 +86,16 @@ fn copy_from_system(path: &Path, rootfs: &Path) -> Outcome {
     files::copy(path, &rootfs.join(path.strip_prefix("/").unwrap_or(path)))
 }
 
-/// The loader and all shared libraries, at the paths where the loader finds them.
+/// The folder of the distribution's libraries. It must be searched first: a compiler that was installed by hand may
+/// put its own `libgcc_s`, which is in no package, ahead of it in `ld.so.conf`.
+pub(super) fn library_folder() -> String {
+    format!("/lib/{}-linux-gnu", std::env::consts::ARCH)
+}
+
+/// The loader and all shared libraries, at the paths where the image's loader finds them.
 fn libraries_of(program: &Path) -> Result<BTreeSet<PathBuf>, String> {
     let mut ldd = Command::new("ldd");
-    ldd.arg(program).env_remove("LD_LIBRARY_PATH").env_remove("LD_PRELOAD");
+    ldd.arg(program).env("LD_LIBRARY_PATH", library_folder()).env_remove("LD_PRELOAD");
     parse_ldd(&shell::output(&mut ldd)?).map_err(|error| format!("{}: {error}", program.display()))
 }
 
@@ -121,6 +127,16 @@ fn package_of(path: &Path) -> Result<String, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_libraries_of_a_rust_program_are_in_debian_packages() {
+        if !Path::new("/etc/debian_version").exists() {
+            return;
+        }
+        let libraries = libraries_of(&std::env::current_exe().unwrap()).unwrap();
+        let packages: Vec<_> = libraries.iter().map(|it| package_of(it).unwrap()).collect();
+        assert!(packages.iter().any(|it| it.starts_with("libgcc-s1")), "{packages:?}");
+    }
 
     #[test]
     fn ldd_lists_the_loader_and_the_libraries() {
