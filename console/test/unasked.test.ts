@@ -20,6 +20,7 @@ it("shows a task worker the new amount instead of approving it", async () => {
     { times: 1 },
   );
   await me.press("Complete and next");
+  await me.page.getByLabel("Change of amount").waitFor();
   await has(me, "amount", "90000");
   expect(await me.page.getByLabel("Change of amount").locator("dd").allInnerTexts()).toEqual([
     "100",
