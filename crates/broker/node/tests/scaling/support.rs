@@ -146,8 +146,13 @@ impl Cluster {
     /// Asks for a change and waits for its end.
     pub(crate) async fn change(&self, wanted: TopologyChange) -> Value {
         let request = ManageRequest::Change { wanted, dry_run: false, force: false };
-        let planned = manage(self.any(), request).await.unwrap();
-        let id = planned["changeId"].as_u64().unwrap();
+        let next = self.describe().await["lastChange"]["id"].as_u64().unwrap_or(0) + 1;
+        let own_change = format!("cluster change {next} is in progress");
+        let id = match manage(self.any(), request).await {
+            // An attempt that is interrupted by an election may still take effect, so the retry conflicts with it.
+            Err(refusal) if refusal.reason.starts_with(&own_change) => next,
+            planned => planned.unwrap()["changeId"].as_u64().unwrap(),
+        };
         self.wait_for_change(id).await
     }
 
