@@ -76,16 +76,20 @@ async fn a_damaged_or_missing_file_is_refused_and_nothing_is_left_behind() {
     );
     for path in &needed {
         let length = disk.open(path, OpenMode::Read).unwrap().len_bytes().unwrap();
-        for at in [0, length / 2, length - 1] {
+        // One flipped bit of a deflate stream can point a back-reference at equal bytes, which changes no content.
+        let middle: &[u8] = if path.extension().unwrap() == "gz" { &[0xff; 8] } else { &[4] };
+        for (at, mask) in [(0, &[4][..]), (length / 2, middle), (length - 1, &[4])] {
             let disk = disk.fork();
             let file = disk.open(path, OpenMode::ReadWrite).unwrap();
-            let mut byte = [0];
-            file.read_exact_at(at, &mut byte).unwrap();
-            file.write_at(at, &[byte[0] ^ 4]).unwrap();
+            let mut intact = vec![0; mask.len()];
+            file.read_exact_at(at, &mut intact).unwrap();
+            let damaged: Vec<u8> =
+                intact.iter().zip(mask).map(|(byte, bits)| byte ^ bits).collect();
+            file.write_at(at, &damaged).unwrap();
             let error = restore_on(&disk, &Stores::default(), |_| {}).await.unwrap_err();
             assert!(matches!(error, BackupError::Unusable { .. }), "{path:?}: {error}");
             assert!(is_untouched(&disk), "{path:?}");
-            file.write_at(at, &byte).unwrap();
+            file.write_at(at, &intact).unwrap();
             file.set_len(length - 1).unwrap();
             let error = restore_on(&disk, &Stores::default(), |_| {}).await.unwrap_err();
             assert!(matches!(error, BackupError::Unusable { .. }), "{path:?}: {error}");
