@@ -13,6 +13,9 @@ KEY = re.compile(r"(?<![0-9A-Za-z])[2-4][0-9]{15}(?![0-9A-Za-z])")
 CURSOR_FIELDS = (".startCursor", ".endCursor")
 CURSOR_IN_REQUEST = re.compile(r'("(?:after|before)": ")([^"]*)')
 
+# Fields of batch operations and decision instances that a baseline as old as 0.1.4 lacks.
+ADDED_FIELDS = frozenset({"isCorrection", "subjects", "warnings"})
+
 DEFINITION_ELEMENTS = re.compile(r"/v2/process-definitions/[^/]+/statistics/element-instances")
 
 
@@ -45,7 +48,7 @@ class Comparison:
 
     def differences(self, expected: Json, actual: Json, path: str) -> Iterator[str]:
         if isinstance(expected, dict) and isinstance(actual, dict):
-            if names := expected.keys() ^ actual.keys():
+            if names := (expected.keys() ^ actual.keys()) - (ADDED_FIELDS - expected.keys()):
                 yield f"{path}: only one has {sorted(names)}"
                 return
             for name, member in expected.items():

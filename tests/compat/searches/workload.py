@@ -174,7 +174,8 @@ class Workload:
         return self.on_job("failure", failure | {"variables": self.variables()})
 
     def throw_error(self) -> bool:
-        return self.on_job("error", {"errorCode": "LOST", "errorMessage": "Parcel lost"})
+        # No `errorMessage`: 0.1.4 omits it from the incident's message, and later builds quote it.
+        return self.on_job("error", {"errorCode": "LOST"})
 
     def resolve_incident(self) -> bool:
         incident = self.pick("incidents", "incidentKey", state="ACTIVE")
