@@ -5,6 +5,7 @@ use skep_protocol::{BatchOperationRecord, BatchOperationType, Feature, Key, NO_K
 use skep_view::{Entity, entity};
 
 use super::ViewSearch;
+use super::batch_filter::{self, is_set};
 use super::key_pages::KeyPages;
 use crate::error::{GatewayError, Result};
 use crate::limits::OPERATION_ITEMS_MAX;
@@ -108,6 +109,7 @@ impl Scope {
         let Value::Object(fields) = filter else {
             return Err(GatewayError::invalid("Expected the filter to be an object"));
         };
+        batch_filter::check(filter)?;
         if kind == BatchOperationType::CancelProcessInstance {
             check_cancellable(&filter["state"])?;
         }
@@ -204,11 +206,6 @@ fn explicit_keys(condition: &Value) -> Option<Vec<&Value>> {
         [(operator, Value::Array(keys))] if *operator == "$in" => Some(keys.iter().collect()),
         _ => None,
     }
-}
-
-/// Clients send every field that they know, most of them empty.
-fn is_set(value: &Value) -> bool {
-    !value.is_null() && value.as_array().is_none_or(|items| !items.is_empty())
 }
 
 fn key_of(value: &Value) -> Result<Key> {

@@ -2,6 +2,7 @@
 
 mod analytics;
 mod batch_access;
+mod batch_filter;
 pub(crate) mod batch_operations;
 mod batch_selection;
 pub(crate) mod changes;

@@ -1,5 +1,8 @@
 //! Parses the filter on one field: a plain value, or operators that must all hold.
 
+use jiff::Timestamp;
+use jiff::civil::date;
+use jiff::fmt::temporal::Pieces;
 use serde_json::Value as Json;
 use skep_search::{Condition, Test, Value, is_like};
 
@@ -176,9 +179,7 @@ fn value(field: &Field, json: &Json) -> Result<Value, String> {
                 chosen.ok_or_else(|| expected(&format!("one of {}", choices.join(", "))))?;
             Ok(Value::from(*chosen))
         }
-        (Kind::Time, Json::String(text)) if let Ok(time) = text.parse::<jiff::Timestamp>() => {
-            Ok(time.as_millisecond().into())
-        }
+        (Kind::Time, Json::String(text)) if let Some(time) = epoch_ms(text) => Ok(time.into()),
         (Kind::Time, _) => Err(expected("an RFC 3339 timestamp like 2026-01-31T12:00:00Z")),
         (Kind::Boolean, Json::Bool(value)) => Ok(Value::from(i64::from(*value))),
         (Kind::Boolean, _) => Err(expected("true or false")),
@@ -186,11 +187,31 @@ fn value(field: &Field, json: &Json) -> Result<Value, String> {
     }
 }
 
+/// An RFC 3339 timestamp in epoch milliseconds.
+fn epoch_ms(text: &str) -> Option<i64> {
+    if let Ok(time) = text.parse::<Timestamp>() {
+        return Some(time.as_millisecond());
+    }
+    // A `Timestamp` ends before 9999-12-31, which is a common bound for "no end".
+    let pieces = Pieces::parse(text).ok()?;
+    let local = pieces.date().to_datetime(pieces.time()?);
+    let local_ms = local.duration_since(date(1970, 1, 1).at(0, 0, 0, 0)).as_millis();
+    Some(i64::try_from(local_ms).ok()? - i64::from(pieces.to_numeric_offset()?.seconds()) * 1_000)
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn timestamps_reach_the_end_of_year_9999() {
+        assert_eq!(epoch_ms("9999-12-31T23:59:59.999Z"), Some(253_402_300_799_999));
+        assert_eq!(epoch_ms("9999-12-31T23:59:59+01:00"), Some(253_402_297_199_000));
+        assert_eq!(epoch_ms("9999-12-31T23:59:59"), None);
+        assert_eq!(epoch_ms("9999-12-31"), None);
+    }
 
     #[test]
     fn empty_lists_beside_another_operator_mean_nothing() {

@@ -97,6 +97,57 @@ async fn a_filter_selects_many_pages_of_instances() {
 }
 
 #[tokio::test]
+async fn a_condition_without_a_value_is_rejected() {
+    let engine = Engine::with_partitions(1, WORK, &[]).await;
+    let deletion = "/v2/process-instances/deletion";
+    for id in ["kept", "a", "b", "c", "d"] {
+        let instance = engine.create(json!({"businessId": id, "variables": {"n": 1}})).await;
+        assert_eq!(engine.post(&format!("{instance}/cancellation"), json!({})).await.0, 204);
+    }
+    let past = "1960-01-01T00:00:00Z";
+    for filter in [
+        json!({"endDate": {"$lt": null}}),
+        json!({"endDate": {}}),
+        json!({"endDate": {"$gte": past, "$lt": null}}),
+        json!({"processDefinitionId": "p", "endDate": {"$lt": null}}),
+        json!({"businessId": {"$eq": null, "$exists": null}}),
+        json!({"processInstanceKey": {"$in": null}}),
+        json!({"tags": [{}]}),
+        json!({"variables": [{"name": "n", "value": {"$gte": "0", "$lt": null}}]}),
+        json!({"$or": [{}]}),
+        json!({"$or": [null]}),
+        json!({"$or": [{"businessId": "a"}, {"businessId": null, "tags": []}]}),
+        json!({"$or": [{"businessId": "a"}, {"endDate": {"$lt": null}}]}),
+    ] {
+        let (status, problem) = engine.post(deletion, json!({"filter": filter})).await;
+        assert_eq!(status, 400, "{filter} {problem}");
+        assert!(problem["detail"].as_str().unwrap().contains("give it a value"), "{problem}");
+    }
+    for (path, filter) in [
+        ("/v2/process-instances/cancellation", json!({"processInstanceKey": {}})),
+        ("/v2/process-instances/incident-resolution", json!({"incidentCauseHashCode": {}})),
+        ("/v2/decision-instances/deletion", json!({"evaluationDate": {}})),
+    ] {
+        let (status, problem) = engine.post(path, json!({"filter": filter})).await;
+        assert_eq!(status, 400, "{path} {problem}");
+    }
+    assert_eq!(totals(&engine, ["process-instances", "batch-operations"]).await, [5, 0]);
+
+    // Clients write unused fields and operators as null, or as empty lists.
+    let since = json!({"$eq": null, "$exists": null, "$gte": past, "$lt": null, "$in": []});
+    for filter in [
+        json!({"businessId": "a", "endDate": null, "tags": [], "variables": [], "$or": []}),
+        json!({"businessId": {"$eq": "b", "$neq": null, "$in": [], "$notIn": []}}),
+        json!({"businessId": "c", "endDate": since}),
+        json!({"$or": [{"businessId": "d", "state": null}]}),
+    ] {
+        assert_eq!(run_batch(&engine, deletion, filter).await, json!(["COMPLETED", 1, 1]));
+    }
+    assert_eq!(totals(&engine, ["process-instances"]).await, [1]);
+    engine.broker.shutdown().await;
+}
+
+#[tokio::test]
 async fn a_filter_selects_many_pages_of_evaluations() {
     let engine = Engine::with_partitions(2, WORK, &[("fees.dmn", GRAPH)]).await;
     let body = json!({"decisionDefinitionId": "compat-fee", "variables": {"age": 30, "total": 50}});
