@@ -42,8 +42,9 @@ fn check_branch(branch: &Value) -> Result<()> {
 
 fn check_condition(field: &str, condition: &Value) -> Result<()> {
     let Value::Object(operators) = condition else { return Ok(()) };
-    // A client that writes null for every unused operator also writes `$exists`, which all conditions accept.
-    let has_null_bound = !operators.contains_key("$exists")
+    // A client that writes null for every unused operator also writes these two, which all conditions accept.
+    let writes_nulls = operators.contains_key("$eq") && operators.contains_key("$exists");
+    let has_null_bound = !writes_nulls
         && BOUNDS.iter().any(|bound| operators.get(*bound).is_some_and(Value::is_null));
     if !has_null_bound && !operators.values().all(Value::is_null) {
         return Ok(());

@@ -108,6 +108,7 @@ async fn a_condition_without_a_value_is_rejected() {
     for filter in [
         json!({"endDate": {"$lt": null}}),
         json!({"endDate": {}}),
+        json!({"endDate": {"$exists": true, "$lt": null}}),
         json!({"endDate": {"$gte": past, "$lt": null}}),
         json!({"processDefinitionId": "p", "endDate": {"$lt": null}}),
         json!({"businessId": {"$eq": null, "$exists": null}}),
